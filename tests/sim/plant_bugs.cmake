@@ -13,8 +13,8 @@ plant(cluster/node/state/versions.cc
   [[next_series(self().config_epoch,]]
   [[next_series(sim::planted.generation_without_epoch ? Epoch{} : self().config_epoch,]])
 plant(cluster/node/member.cc
-  [[= saved.highest_generation;]]
-  [[= sim::planted.forget_generation ? Generation{} : saved.highest_generation;]])
+  [[(saved.highest_generation);]]
+  [[(sim::planted.forget_generation ? Generation{} : saved.highest_generation);]])
 plant(cluster/node/state/versions.cc
   [[outbox_.is_saved(unsaved_->ticket)]]
   [[outbox_.is_saved(unsaved_->ticket) || sim::planted.use_unsaved_generation]])
@@ -77,9 +77,9 @@ plant(cluster/node/group_membership.cc
   [[= uses_.records.find_dissolver()]]
   [[= sim::planted.dissolve_without_record && shared_.wants_dissolution ? kSelf : uses_.records.find_dissolver()]])
 plant(cluster/node/group_membership.cc
-  [[shared_.group.name = settings_.wish.group;]]
-  [[shared_.group.name = settings_.wish.group;
-  if (sim::planted.forget_dissolved_role) shared_.group.last_primary.reset();]])
+  [[edit<GroupFacts>({}).group.name = settings_.wish.group;]]
+  [[edit<GroupFacts>({}).group.name = settings_.wish.group;
+  if (sim::planted.forget_dissolved_role) edit<GroupFacts>({}).group.last_primary.reset();]])
 plant(cluster/node/group_membership.cc
   [[!arrival.link_node.is_none() && !last_primary.is_none()]]
   [[!arrival.link_node.is_none() && !last_primary.is_none() && !sim::planted.hide_dissolution]])

@@ -31,7 +31,7 @@ class Examination final : public Part {
     const ReplicaExchange& exchange;
     const Datasets& datasets;
   };
-  Examination(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Examination(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
   [[nodiscard]] Viewpoint viewpoint(MonoTime now) const;

@@ -37,10 +37,10 @@ GroupState GroupMembership::choose_state() const {
 }
 
 void GroupMembership::start() {
-  shared_.group.name = settings_.wish.group;
+  edit<GroupFacts>({}).group.name = settings_.wish.group;
   if (!settings_.is_group()) return;
   waits_for_seeds_ = !settings_.wish.seeds.empty() && !shared_.group.stays_plain;
-  shared_.group_state = choose_state();
+  edit<GroupFacts>({}).group_state = choose_state();
 }
 
 // A standalone server that is in use keeps serving when it is given seeds.
@@ -82,22 +82,22 @@ void GroupMembership::update(Now now) {
   if (!settings_.is_group()) return;
   if (const NodeIndex last_primary = uses_.records.find_dissolver(); !last_primary.is_none())
     leave(last_primary, now);
-  if (dissolution_ && now.mono >= dissolution_->deadline) shared_.wants_dissolution = false;
+  if (dissolution_ && now.mono >= dissolution_->deadline) edit<GroupFacts>({}).wants_dissolution = false;
   if (dissolution_ && now.mono >= dissolution_->deadline + kDissolveOutcomeTtl) end_dissolution();
 
   const GroupState next = choose_state();
   if (next == shared_.group_state) return change_barrier_.reset();
   if (next == GroupState::kMember && !change_barrier_) {
     waits_for_seeds_ = !settings_.wish.seeds.empty();
-    shared_.group.stays_plain = false;
-    shared_.group.last_primary.reset();
+    edit<GroupFacts>({}).group.stays_plain = false;
+    edit<GroupFacts>({}).group.last_primary.reset();
     uses_.forming.watch({});
     save_first();
   }
   // A restriction applies at once. The server takes a new role only when a restart would keep it.
   change_barrier_ = change_barrier_.value_or(outbox_.last_barrier());
   if (next == GroupState::kAdopting || next == GroupState::kWaiting || outbox_.is_saved(*change_barrier_)) {
-    shared_.group_state = next;
+    edit<GroupFacts>({}).group_state = next;
     change_barrier_.reset();
   }
 }
@@ -113,9 +113,9 @@ void GroupMembership::leave(NodeIndex last_primary, Now now) {
     if (!address.is_known()) return;
     follows = {address.ip, address.port_for(settings_.replication_port_kind()), address.bus_port};
   }
-  shared_.group = {settings_.wish.group, primary.id, true, follows};
-  shared_.group_state = GroupState::kPlain;
-  shared_.wants_dissolution = waits_for_seeds_ = false;
+  edit<GroupFacts>({}).group = {settings_.wish.group, primary.id, true, follows};
+  edit<GroupFacts>({}).group_state = GroupState::kPlain;
+  edit<GroupFacts>({}).wants_dissolution = waits_for_seeds_ = false;
   uses_.mf_state.end_failover();
   uses_.departure.leave_cluster(Departure::Kind::kDissolution);
   uses_.decisions.decide(
@@ -132,7 +132,7 @@ void GroupMembership::leave(NodeIndex last_primary, Now now) {
 }
 
 void GroupMembership::forget_last_primary() {
-  if (std::exchange(shared_.group.last_primary, std::nullopt)) save_lazily();
+  if (std::exchange(edit<GroupFacts>({}).group.last_primary, std::nullopt)) save_lazily();
 }
 
 Result<void> GroupMembership::check_can_dissolve() const {
@@ -200,7 +200,7 @@ std::optional<Result<void>> GroupMembership::dissolve(Now now) {
   const bool has_left = dissolution_->has_left;
   if (now.mono < dissolution_->deadline && !(has_left && remaining.empty())) {
     // InSyncSet now proposes the record that ends the series (rule D1).
-    if (remaining.empty()) shared_.wants_dissolution = true;
+    if (remaining.empty()) edit<GroupFacts>({}).wants_dissolution = true;
     return std::nullopt;
   }
   has_left ? keep_outcome() : end_dissolution();
@@ -218,7 +218,7 @@ std::optional<Result<void>> GroupMembership::dissolve(Now now) {
 
 void GroupMembership::end_dissolution() {
   dissolution_.reset();
-  shared_.wants_dissolution = false;
+  edit<GroupFacts>({}).wants_dissolution = false;
   uses_.forming.watch({});
 }
 

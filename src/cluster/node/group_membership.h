@@ -33,7 +33,7 @@ class GroupMembership final : public Part {
     const Seeds& seeds;
     Departure& departure;
   };
-  GroupMembership(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  GroupMembership(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Chooses the first state. Call it after the saved state has been restored.
   void start();

@@ -11,6 +11,12 @@ namespace skein::member {
 
 namespace {
 
+struct KnownState {
+  const Knowledge& facts;
+  const PeerTables& tables;
+  PeerConditions conditions{facts, tables};
+};
+
 constexpr milliseconds kOverdueAnswer{500};
 
 struct RemainingNodes {
@@ -25,21 +31,21 @@ struct ShardNodes {
   const insync::Record* record = nullptr;
 };
 
-Obstacle obstacle_in(const Knowledge& known, const ShardNodes& shard, NodeIndex replica) {
-  const Obstacle obstacle = PeerConditions(known).obstacle_of(replica);
+Obstacle obstacle_in(const KnownState& known, const ShardNodes& shard, NodeIndex replica) {
+  const Obstacle obstacle = known.conditions.obstacle_of(replica);
   if (obstacle >= Obstacle::kForbidden) return obstacle;
   const bool is_in_sync = shard.record != nullptr
-                              ? shard.record->find(known.topology().node(replica).id) != nullptr
+                              ? shard.record->find(known.facts.topology().node(replica).id) != nullptr
                               : obstacle != Obstacle::kNotInSync;
   return is_in_sync ? Obstacle::kNone : Obstacle::kNotInSync;
 }
 
 // Returns why the shard would have no working primary, if so.
-std::optional<LossPrediction> predict_succession(const Knowledge& known, const RemainingNodes& remaining,
+std::optional<LossPrediction> predict_succession(const KnownState& known, const RemainingNodes& remaining,
                                                  const ShardNodes& shard) {
   if (remaining.is_up[shard.primary.value]) return std::nullopt;
   const auto blame = [&](NodeIndex index, Obstacle obstacle) {
-    return LossPrediction{HostLoss::kObstacle, name_node(known.topology().node(index)), obstacle};
+    return LossPrediction{HostLoss::kObstacle, name_node(known.facts.topology().node(index)), obstacle};
   };
   LossPrediction failure{HostLoss::kNoCopy};
   bool has_successor = false;
@@ -56,15 +62,15 @@ std::optional<LossPrediction> predict_succession(const Knowledge& known, const R
   }
   if (!has_successor) return failure;
   // After this failover, or just a restart, the shard would not survive the next one.
-  if (promotable == 1 && PeerConditions(known).obstacle_of(shard.primary) == Obstacle::kForbidden)
+  if (promotable == 1 && known.conditions.obstacle_of(shard.primary) == Obstacle::kForbidden)
     return blame(shard.primary, Obstacle::kForbidden);
   return std::nullopt;
 }
 
-LossPrediction predict_for_shard(const Knowledge& known, const RemainingNodes& remaining,
+LossPrediction predict_for_shard(const KnownState& known, const RemainingNodes& remaining,
                                  const ShardNodes& shard) {
   if (auto failure = predict_succession(known, remaining, shard)) return std::move(*failure);
-  const Topology& topology = known.topology();
+  const Topology& topology = known.facts.topology();
   const insync::Record* const record = shard.record;
   const auto can_vote = [&](const NodeId& id) {
     const NodeIndex index = topology.find(id);
@@ -80,21 +86,22 @@ LossPrediction predict_for_shard(const Knowledge& known, const RemainingNodes& r
   });
   const std::size_t copies =
       static_cast<std::size_t>(synced) + (remaining.is_up[shard.primary.value] ? 1 : 0);
-  if (copies <= known.settings.min_replicas_for_writes()) return {HostLoss::kTooFewReplicas};
+  if (copies <= known.facts.settings.min_replicas_for_writes()) return {HostLoss::kTooFewReplicas};
   if (record == nullptr) return {HostLoss::kLosesWrites};
   // A primary goes on without its replicas on other hosts if those on its own satisfy min-sync-replicas.
   const auto beside_primary = std::ranges::count_if(shard.replicas, [&](NodeIndex index) {
     return remaining.is_on_lost_host[index.value];
   });
-  const bool may_be_alone = remaining.is_on_lost_host[shard.primary.value] &&
-                            static_cast<std::size_t>(beside_primary) >= known.settings.min_sync_replicas;
+  const bool may_be_alone =
+      remaining.is_on_lost_host[shard.primary.value] &&
+      static_cast<std::size_t>(beside_primary) >= known.facts.settings.min_sync_replicas;
   return {may_be_alone ? HostLoss::kSurvivedWhileInSync : HostLoss::kSurvived};
 }
 
-LossPrediction predict_for_running(const Knowledge& known, const ShardRecords& records,
+LossPrediction predict_for_running(const KnownState& known, const ShardRecords& records,
                                    std::span<const NodeIndex> running, bool of_zone) {
-  const Topology& topology = known.topology();
-  const HostNames names(topology, known.health);
+  const Topology& topology = known.facts.topology();
+  const HostNames names(topology, known.tables.health);
   const auto domain_of = [&](NodeIndex index) { return of_zone ? names.zone_of(index) : names.of(index); };
   std::set<std::string_view> domains;
   for (const NodeIndex index : running) domains.insert(domain_of(index));
@@ -119,7 +126,7 @@ LossPrediction predict_for_running(const Knowledge& known, const ShardRecords& r
       remaining.is_on_lost_host[index.value] = is_lost;
       remaining.is_up[index.value] = !is_lost;
       remaining.voters += !is_lost && topology.node(index).is_voter() ? 1 : 0;
-      if (is_lost && known.health.at(index).fitness.would_not_restart)
+      if (is_lost && known.tables.health.at(index).fitness.would_not_restart)
         consider({HostLoss::kNoRestart, name_node(topology.node(index))});
     }
     for (const ShardNodes& shard : shards) consider(predict_for_shard(known, remaining, shard));
@@ -129,19 +136,21 @@ LossPrediction predict_for_running(const Knowledge& known, const ShardRecords& r
 
 }  // namespace
 
-LossPrediction predict_loss(const Knowledge& known, const ShardRecords& records, bool of_zone) {
-  const Topology& topology = known.topology();
-  bool is_serving = known.state == ClusterState::kOk && topology.census().failed_owners == 0;
+LossPrediction predict_loss(const Knowledge& facts, const PeerTables& tables, const ShardRecords& records,
+                            bool of_zone) {
+  const KnownState known{facts, tables};
+  const Topology& topology = known.facts.topology();
+  bool is_serving = known.facts.state == ClusterState::kOk && topology.census().failed_owners == 0;
   std::vector<NodeIndex> running;
   NodeIndex away = kNoNode;
   topology.for_each_node([&](NodeIndex index, const Node& node) {
     if (node.in_handshake()) return;
-    const NodeHealth& heard = known.health.at(index);
+    const NodeHealth& heard = known.tables.health.at(index);
     if (node.is_voter() && !heard.outage.empty()) is_serving = false;
     const bool is_up =
-        !PeerConditions(known).is_unreachable(node.id) && !known.links[index.value].out_failing_since;
+        !known.conditions.is_unreachable(node.id) && !known.tables.links[index.value].out_failing_since;
     if (is_up) running.push_back(index);
-    if (!is_up || (index != kSelf && is_silent(heard, known.last_tick, kOverdueAnswer))) away = index;
+    if (!is_up || (index != kSelf && is_silent(heard, known.facts.last_tick, kOverdueAnswer))) away = index;
   });
   LossPrediction prediction = is_serving ? predict_for_running(known, records, running, of_zone)
                                          : LossPrediction{HostLoss::kNotServing};

@@ -8,6 +8,7 @@
 
 namespace skein::member {
 
-[[nodiscard]] LossPrediction predict_loss(const Knowledge& known, const ShardRecords& records, bool of_zone);
+[[nodiscard]] LossPrediction predict_loss(const Knowledge& facts, const PeerTables& tables,
+                                          const ShardRecords& records, bool of_zone);
 
 }  // namespace skein::member

@@ -16,8 +16,8 @@ Node fresh_self(Random& random) {
   return node;
 }
 
-Knowledge begin(NodeSettings settings, const std::optional<SavedState>& saved, Random random,
-                const SlotKeys& keys) {
+SharedState begin(NodeSettings settings, const std::optional<SavedState>& saved, Random random,
+                  const SlotKeys& keys) {
   Topology topology = saved ? saved->topology : Topology(fresh_self(random));
   // nodes.conf does not say of which kind a member's only port is; until its first PING it is like this
   // node's.
@@ -27,7 +27,7 @@ Knowledge begin(NodeSettings settings, const std::optional<SavedState>& saved, R
         topology.edit(index, [](Node& edited) { edited.address.port_is_tls = true; });
     });
   }
-  return {std::move(settings), random, keys, std::move(topology)};
+  return {std::move(settings), random, keys, std::move(topology), saved};
 }
 
 }  // namespace
@@ -35,7 +35,7 @@ Knowledge begin(NodeSettings settings, const std::optional<SavedState>& saved, R
 Member::Member(NodeSettings settings, std::optional<SavedState> saved, Random random, const SlotKeys& keys,
                Now now)
     : KnowledgeOwner{begin(std::move(settings), saved, random, keys)}, Part(owned) {
-  shared_.started = now.mono;
+  edit<InputFacts>({}).started = now.mono;
   register_packet_handlers();
   if (!saved) {
     log(EventLevel::kNotice, fmt::format("No cluster configuration found, I'm {}", self().id.view()));
@@ -52,23 +52,18 @@ Member::Member(NodeSettings settings, std::optional<SavedState> saved, Random ra
 }
 
 void Member::resume(const SavedState& saved, MonoTime now) {
-  shared_.restarted = now;
+  edit<InputFacts>({}).restarted = now;
   for (const OpenVote& vote : saved.open_votes) open_votes.open(vote, now);
   if (saved.sure_epoch) lease_.on_start_in_doubt(*saved.sure_epoch);
   log(EventLevel::kNotice, fmt::format("Node configuration loaded, I'm {}", self().id.view()));
-  shared_.shard_id = saved.shard_id;
-  shared_.group = saved.group;
-  shared_.highest_generation = saved.highest_generation;
-  if (!saved.shard_id.is_none() && !self().primary.is_none())
-    shared_.shard_id_source = topology_.node(self().primary).id;
+  roles.resume();
+  versions.restore(saved.highest_generation);
   recovery_log.restore(saved.recovery_points);
   epochs.restore(saved);
   records.restore(saved.sync);
   marks.restore(saved);
   settings_exchange.restore(saved.has_settings_file);
-  shared_.has_protected_peers = saved.has_protected_peers;
   failback.restore(saved);
-  shared_.exchange_partner = saved.exchange_partner;
   forming.restore(saved.forming, now);
   rows.resume(now);
   for (const auto& [id, shard] : saved.peer_shards) {
@@ -77,7 +72,7 @@ void Member::resume(const SavedState& saved, MonoTime now) {
 }
 
 void Member::on_settings(NodeSettings settings, Now now) {
-  const NodeSettings before = std::exchange(settings_, std::move(settings));
+  const NodeSettings before = std::exchange(edit<InputFacts>({}).settings, std::move(settings));
   if (before.wish.seeds != settings_.wish.seeds) membership.on_seeds_changed();
   own_address.on_settings(before.announce_ip);
   failback.apply_location();
@@ -85,7 +80,7 @@ void Member::on_settings(NodeSettings settings, Now now) {
 }
 
 void Member::on_tick(Now now) {
-  ++shared_.ticks;
+  ++edit<InputFacts>({}).ticks;
   detect_failures(now);
   find_members(now);
   advance_failovers(now);
@@ -179,7 +174,7 @@ void Member::on_packet(const PacketOrigin& origin, std::string_view bytes, Now n
 void Member::on_data(DataStatus facts, Now now) {
   const bool wanted = mf_state.wants_data() || facts.has_diverged != data_.has_diverged;
   const bool has_got_copy = data_.awaits_full_sync && facts.primary_link_up && self().is_replica();
-  data_ = std::move(facts);
+  edit<InputFacts>({}).data = std::move(facts);
   recovery_log.on_data();
   following.note_data(now.mono);
   // Else the others take this replica for empty, or far behind, until its next heartbeat.
@@ -202,18 +197,6 @@ void Member::on_saved(SaveTicket ticket, Now now) {
   settle_input(now);
 }
 
-// A primary that announces no shard ID, such as Redis 7.0, stands for its shard with its node ID.
-void Member::follow_shard_id() {
-  if (!self().is_replica() || self().primary.is_none()) return;
-  const NodeId& primary = topology_.node(self().primary).id;
-  const NodeId& announced = health(self().primary).last_shard;
-  const bool is_new_primary = std::exchange(shared_.shard_id_source, primary) != primary;
-  const NodeId& wanted = !announced.is_none() ? announced : is_new_primary ? primary : shared_.shard_id;
-  if (wanted == shared_.shard_id) return;
-  shared_.shard_id = wanted;
-  save_lazily();
-}
-
 void Member::settle_input(Now now) {
   settle_membership(now);
   settle_record(now);
@@ -226,7 +209,7 @@ void Member::settle_input(Now now) {
 void Member::settle_membership(Now now) {
   membership.update(now);
   exchange.protect_former_shard(now);
-  follow_shard_id();
+  roles.follow_shard_id();
   forgetting.finish_deferred(now.mono);
 }
 

@@ -90,9 +90,9 @@
 
 namespace skein::member {
 
-// The knowledge is there before the parts that refer to it.
+// This base class constructs the shared state before the components that refer to it.
 struct KnowledgeOwner {
-  Knowledge owned;
+  SharedState owned;
 };
 
 class Member final : private KnowledgeOwner, public Part {
@@ -121,6 +121,9 @@ class Member final : private KnowledgeOwner, public Part {
 
   [[nodiscard]] UnsavedState unsaved_state(Now now) const;
   [[nodiscard]] const Knowledge& knowledge() const { return shared_; }
+  [[nodiscard]] const PeerTables& tables() const { return tables_; }
+  [[nodiscard]] const Lease& lease() const { return lease_; }
+  [[nodiscard]] const Outbox& outbox() const { return outbox_; }
 
   Bans bans;
   HandshakePlaces places;  // of handshakes that strangers have begun
@@ -213,7 +216,7 @@ class Member final : private KnowledgeOwner, public Part {
                       {addresses, bans, bus_links, decisions, unverified, heartbeats, places, removal, rows}};
   Forming forming{owned,
                   {decisions, epochs, discovery, owners, roles, seeds, removal_check, bus_links, rows, guard,
-                   versions, quorum}};
+                   versions, quorum, role_checker}};
   SlotTransfer transfer{owned,
                         {decisions, epochs, heartbeats, in_sync, marks, owners, guard, roles, records,
                          write_lease, own_claim, quorum}};
@@ -238,7 +241,7 @@ class Member final : private KnowledgeOwner, public Part {
   Forgetting forgetting{owned, {bans, decisions, heartbeats, discovery, removal, quorum, records}};
   Departure departure{owned,
                       {decisions, epochs, following, forgetting, forming, marks, owners, records,
-                       recovery_log, roles, rows, versions}};
+                       recovery_log, roles, rows, versions, drift, settings_exchange}};
   SlotCommands slot_commands{owned,
                              {decisions, epochs, forgetting, heartbeats, marks, moves, own_claim, owners,
                               quorum, roles, unverified, service}};
@@ -263,7 +266,6 @@ class Member final : private KnowledgeOwner, public Part {
 
  private:
   void resume(const SavedState& saved, MonoTime now);
-  void follow_shard_id();
 
   // The phases of a tick, in order.
   void detect_failures(Now now);

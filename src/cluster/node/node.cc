@@ -30,14 +30,14 @@ bool ClusterNode::has_joined() const { return member_->forming.has_joined(); }
 const NodeId& ClusterNode::shard_id() const { return member_->heartbeats.own_shard_id(); }
 bool ClusterNode::is_yielding() const { return member_->mf_state.is_yielding(); }
 MonoTime ClusterNode::write_lease_end() const { return member_->write_lease.write_lease_end(); }
-std::uint64_t ClusterNode::lease_renewals() const { return member_->knowledge().lease.renewals(); }
+std::uint64_t ClusterNode::lease_renewals() const { return member_->lease().renewals(); }
 
 SlotMigrator& ClusterNode::migrator() { return member_->migration_jobs; }
 const SlotMigrator& ClusterNode::migrator() const { return member_->migration_jobs; }
 
 std::vector<MigrationStep> ClusterNode::advance_migration(const MigrationOwnerStatus& status, Now now) {
   std::vector<MigrationStep> steps = member_->migration_jobs.advance(status, now);
-  if (member_->knowledge().outbox.is_save_due()) member_->settle_input(now);
+  if (member_->outbox().is_save_due()) member_->settle_input(now);
   return steps;
 }
 
@@ -53,7 +53,7 @@ const Topology& ClusterNode::topology() const { return member_->knowledge().topo
 ClusterState ClusterNode::state() const { return member_->knowledge().state; }
 Epoch ClusterNode::current_epoch() const { return member_->knowledge().voter().current_epoch; }
 Epoch ClusterNode::last_vote_epoch() const { return member_->knowledge().voter().last_vote_epoch; }
-bool ClusterNode::is_saving() const { return member_->knowledge().outbox.is_waiting(); }
+bool ClusterNode::is_saving() const { return member_->outbox().is_waiting(); }
 const NodeSettings& ClusterNode::settings() const { return member_->knowledge().settings; }
 
 }  // namespace skein

@@ -37,7 +37,7 @@ class NodeFindings final : public Part {
     const NodeReplacement& replacement;
     const ShardWatch& shard_watch;
   };
-  NodeFindings(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  NodeFindings(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   [[nodiscard]] std::vector<Diagnosis> collect(MonoTime now) const;
   [[nodiscard]] DoctorReport doctor_report(MonoTime now) const;

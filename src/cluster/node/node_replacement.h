@@ -36,7 +36,7 @@ class NodeReplacement final : public Part {
     RollCall& roll_call;
     Seeds& seeds;
   };
-  NodeReplacement(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  NodeReplacement(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void on_tick(Now now);
   // Returns false if the sender or this node has been replaced. The heartbeat must then be ignored.

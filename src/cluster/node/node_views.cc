@@ -37,14 +37,14 @@ std::string NodeViews::doctor_text(Now now) const { return format_report(diagnos
 ShardOutages NodeViews::shard_outages(MonoTime now) const { return member_->findings.shard_outages(now); }
 
 LossPrediction NodeViews::predict_loss(bool of_zone) const {
-  return member::predict_loss(member_->knowledge(), member_->records, of_zone);
+  return member::predict_loss(member_->knowledge(), member_->tables(), member_->records, of_zone);
 }
 
 std::uint64_t NodeViews::replacement_takeovers() const { return member_->replacement.takeovers(); }
 
 std::string_view NodeViews::replacement_wait() const { return member_->replacement.wait(); }
 
-LeaseFigures NodeViews::lease_figures() const { return member_->knowledge().lease.figures(); }
+LeaseFigures NodeViews::lease_figures() const { return member_->lease().figures(); }
 
 std::string_view NodeViews::failback_state() const { return member_->failback.state_name(); }
 
@@ -61,7 +61,7 @@ std::string NodeViews::forming_wait() const {
 
 std::size_t NodeViews::count_inbound_only_peers() const {
   return static_cast<std::size_t>(
-      std::ranges::count_if(member_->knowledge().links, &member::NodeLinks::sends_inbound));
+      std::ranges::count_if(member_->tables().links, &member::NodeLinks::sends_inbound));
 }
 
 std::string_view NodeViews::restart_guard_state() const {
@@ -81,13 +81,13 @@ SyncInfo NodeViews::sync_info() const { return member_->sync_report.info(); }
 QuorumInfo NodeViews::quorum_info() const { return member_->sync_report.quorum_info(); }
 
 std::vector<Location> NodeViews::locations() const {
-  return HostNames(member_->knowledge().topology(), member_->knowledge().health).locations();
+  return HostNames(member_->knowledge().topology(), member_->tables().health).locations();
 }
 
-bool NodeViews::is_hearsay(NodeIndex index) const { return member_->knowledge().health.at(index).hearsay; }
+bool NodeViews::is_hearsay(NodeIndex index) const { return member_->tables().health.at(index).hearsay; }
 
 std::vector<NodeIndex> NodeViews::primaries_with_functions() const {
-  return find_primaries_with_functions(member_->knowledge().topology(), member_->knowledge().health);
+  return find_primaries_with_functions(member_->knowledge().topology(), member_->tables().health);
 }
 
 std::uint64_t NodeViews::refused_packets() const { return member_->packets.refused(); }

@@ -101,7 +101,7 @@ ClaimStatus OperatorCommands::claim_status() const {
     return ClaimStatus::kUnknown;
   // The operator goes on to other nodes, so the reply must not overtake the announcement.
   const bool is_unsent =
-      member_->records.mode() == insync::FailoverMode::kRecord && member_->knowledge().outbox.is_waiting();
+      member_->records.mode() == insync::FailoverMode::kRecord && member_->outbox().is_waiting();
   return member_->own_claim.is_recorded() && !is_unsent ? ClaimStatus::kRecorded : ClaimStatus::kPending;
 }
 

@@ -124,7 +124,7 @@ void Outages::check_owners(Now now) {
     // In a large cluster, two nodes rarely exchange heartbeats, so the report or the record may be outdated.
     const NodeHealth& heard = health(index);
     if ((!has_quorum || !heard.outage.empty()) && !heard.ping_pending() &&
-        now.mono - heard.data_received > seconds{kChecksBeforeOutage / 2})
+        conditions_.is_silent(index, seconds{kChecksBeforeOutage / 2}, now.mono))
       ping(index, now);
   });
 }

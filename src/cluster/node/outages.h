@@ -32,7 +32,7 @@ class Outages final : public Part {
   // Returns this node's DOCTOR findings. It is called only during an outage, because it is expensive.
   using Examine = std::function<std::vector<Diagnosis>()>;
 
-  Outages(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Outages(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void on_tick(const Examine& examine, Now now);
   void on_heartbeat(const Arrival& arrival);

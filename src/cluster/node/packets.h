@@ -41,7 +41,7 @@ class Packets final : public Part {
   // Heartbeats trigger only stages.
   using Trigger = std::variant<Stage, MessageType>;
 
-  Packets(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Packets(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Handlers run in the order in which they were added. If one returns false, the packet skips to
   // kAfterPacket.

@@ -257,7 +257,7 @@ void ReplicaExchange::change_primary(NodeIndex primary, Now now) {
 }
 
 void ReplicaExchange::set_partner(const NodeId& partner) {
-  if (std::exchange(shared_.exchange_partner, partner) != partner) save_lazily();
+  if (std::exchange(edit<ExchangeFacts>({}).exchange_partner, partner) != partner) save_lazily();
 }
 
 void ReplicaExchange::protect_former_shard(Now now) {

@@ -38,7 +38,7 @@ class ReplicaExchange final : public Part {
     Roles& roles;
     const ShardRecords& records;
   };
-  ReplicaExchange(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  ReplicaExchange(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void on_tick(Now now);
   void on_answer(const Arrival& arrival);

@@ -26,7 +26,7 @@ bool ShardWatch::is_absent(NodeIndex index) const {
   const NodeId& id = topology_.node(index).id;
   const insync::Member* member = uses_.records.record()->find(id);
   return member == nullptr || uses_.records.has_restarted(*member) || uses_.reports.is_stopping(id) ||
-         !links(index).can_send() || conditions_.is_unreachable(id);
+         !conditions_.is_linked(index);
 }
 
 ShardPeers ShardWatch::peers() const {

@@ -22,7 +22,7 @@ class ShardWatch final : public Part {
     const ShardRecords& records;
     const PeerReports& reports;
   };
-  ShardWatch(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  ShardWatch(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void on_tick(Now now);
   void on_heartbeat(const Arrival& arrival);

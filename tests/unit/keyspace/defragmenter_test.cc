@@ -159,8 +159,8 @@ TEST_P(Defragmenting, StreamsKeepTheirEntriesGroupsAndConsumers) {
   erase_most_keys();
   EXPECT_GT(run_pass(), kStreams * 1U);
   for (int i = 0; i < kStreams; i += 4) {
-    const std::string name = name_of(i);
-    const KeyRef key = db().ref(name);
+    const std::string key_name = name_of(i);
+    const KeyRef key = db().ref(key_name);
     auto change = db().before_change(key);
     auto& stream = change.as<Stream>();
     ASSERT_EQ(stream.groups().size(), 2U);

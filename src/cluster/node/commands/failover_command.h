@@ -33,7 +33,7 @@ class FailoverCommand final : public Part {
     Promotion& promotion;
     ShardRecords& records;
   };
-  FailoverCommand(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  FailoverCommand(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   Result<void> failover(Args options, Now now);
   // Makes this node its shard's primary without a vote. A replica must know its primary.

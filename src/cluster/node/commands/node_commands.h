@@ -21,7 +21,7 @@ class NodeCommands final : public Part {
     Roles& roles;
     const Views& views;
   };
-  NodeCommands(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  NodeCommands(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   Result<void> meet(Args args, Now now, std::string_view port_kind);
   Result<void> replicate(std::string_view id, Now now);

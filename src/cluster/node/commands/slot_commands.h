@@ -33,7 +33,7 @@ class SlotCommands final : public Part {
     UnverifiedNodes& unverified;
     const StateTracker& service;
   };
-  SlotCommands(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  SlotCommands(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   enum class SlotEdit : std::uint8_t { kAdd, kDelete };
   Result<void> edit_slots(SlotEdit edit, Args slots);

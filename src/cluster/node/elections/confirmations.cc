@@ -29,7 +29,7 @@ bool Confirmations::can_be_confirmed() {
     if (!topology_.node(index).is_voter()) return;
     ++others;
     confirming += health(index).marks_packets ? 1 : 0;
-    unheard += health(index).data_received == MonoTime{} ? 1 : 0;
+    unheard += conditions_.was_heard(index) ? 0 : 1;
   });
   const std::size_t needed = (others + 1) / 2;
   if (lease_.is_voted_out(kSelf) && confirming + unheard <= needed) return false;

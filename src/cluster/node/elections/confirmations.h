@@ -26,7 +26,7 @@ class Confirmations final : public Part {
     const ShardRecords& records;
     Votes& votes;
   };
-  Confirmations(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Confirmations(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   [[nodiscard]] bool can_be_confirmed();
   void ask_to_be_confirmed(Now now);                     // each tick

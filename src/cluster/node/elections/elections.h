@@ -28,7 +28,7 @@ class Elections final : public Part {
     const ShardRecords& records;
     const Datasets& datasets;
   };
-  Elections(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Elections(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void run_election(Now now);  // each tick, and after what may carry it further
   void on_wake(Now now);

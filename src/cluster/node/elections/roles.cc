@@ -65,7 +65,7 @@ void Roles::set_replica_of(NodeIndex index, NodeIndex primary) {
     edited_topology_.edit(primary, [](Node& node) { node.flags.set(NodeFlag::kMigrateTo); });
     if (index == kSelf) uses_.unverified.mark_verified(primary);
   }
-  ++shared_.epoch_changes;
+  ++edit<RoleFacts>({}).role_changes;
   save_lazily();
 }
 
@@ -80,7 +80,7 @@ void Roles::become_replica_of(NodeIndex primary, Successor successor, MonoTime n
     uses_.elections.end_election();
   }
   promoted_ = {};
-  shared_.replaced.reset();
+  edit<RoleFacts>({}).replaced.reset();
   uses_.news.note_new_primary();
   if (self().is_primary()) {
     edited_topology_.edit(kSelf, [](Node& node) {
@@ -116,6 +116,34 @@ NodeIndex Roles::find_successor() const {
                       topology_.node(promoted_.index).slot_count > 0;
   return is_one && shared_.last_tick - promoted_.since <= 4 * settings_.node_timeout ? promoted_.index
                                                                                      : kNoNode;
+}
+
+void Roles::replace_own_primary() {
+  const Node& primary = topology_.node(self().primary);
+  edit<RoleFacts>({}).replaced = RoleFacts::Replaced{primary.id, primary.config_epoch};
+  set_primary(kSelf);
+}
+
+void Roles::resume() {
+  if (!shared_.shard_id.is_none() && !self().primary.is_none())
+    edit<RoleFacts>({}).shard_id_source = topology_.node(self().primary).id;
+}
+
+// A primary that announces no shard ID, such as Redis 7.0, stands for its shard with its node ID.
+void Roles::follow_shard_id() {
+  if (!self().is_replica() || self().primary.is_none()) return;
+  const NodeId& primary = topology_.node(self().primary).id;
+  const NodeId& announced = health(self().primary).last_shard;
+  const bool is_new_primary = std::exchange(edit<RoleFacts>({}).shard_id_source, primary) != primary;
+  const NodeId& wanted = !announced.is_none() ? announced : is_new_primary ? primary : shared_.shard_id;
+  if (wanted == shared_.shard_id) return;
+  edit<RoleFacts>({}).shard_id = wanted;
+  save_lazily();
+}
+
+void Roles::reset_shard_id(const NodeId& id) {
+  edit<RoleFacts>({}).shard_id = id;
+  edit<RoleFacts>({}).shard_id_source = {};
 }
 
 }  // namespace skein::member

@@ -28,13 +28,21 @@ class Roles final : public Editor {
     ManualFailoverState& mf_state;
     const GuardState& guard_state;
   };
-  Roles(Knowledge& shared, const Uses& uses) : Editor(shared), uses_(uses) {}
+  Roles(SharedState& shared, const Uses& uses) : Editor(shared), uses_(uses) {}
 
   void learn_role(const Arrival& arrival);
   void set_primary(NodeIndex index);
+  // Makes this replica a primary, and records whom it has replaced.
+  void replace_own_primary();
   void become_replica_of(NodeIndex primary, Successor successor, MonoTime now);
   // Logs Redis's message for a node that is about to follow the new owner of its shard's slots.
   void log_new_primary(NodeIndex primary);
+
+  // Call this when the node has loaded its nodes.conf.
+  void resume();
+  // Gives this replica the shard ID of its primary.
+  void follow_shard_id();
+  void reset_shard_id(const NodeId& id);
 
   // Records that a former replica in this node's shard has taken over slots of the shard.
   void set_successor(NodeIndex index) { promoted_ = {index, shared_.last_tick}; }

@@ -17,7 +17,7 @@ class UrgentGossip final : public Part {
     Heartbeats& heartbeats;
     const NodeQuorum& quorum;
   };
-  UrgentGossip(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  UrgentGossip(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void spread_pfail(NodeIndex index, Now now);  // Called when this node has just marked `index` as PFAIL.
   void note_new_primary() { has_new_primary_ = true; }

@@ -24,7 +24,7 @@ class Votes final : public Part {
     const ManualFailoverState& mf_state;
     const ShardRecords& records;
   };
-  Votes(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Votes(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void on_vote_request(const Arrival& arrival);
   // Sends the requester an UPDATE about each other node that owns requested slots in the same config epoch.

@@ -32,7 +32,7 @@ class Claims final : public Part {
     const ShardRecords& records;
     RestartGuard& guard;
   };
-  Claims(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Claims(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Learns the sender's epoch, role and slots. Returns false if the heartbeat is outdated and must be
   // ignored.

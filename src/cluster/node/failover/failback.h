@@ -32,7 +32,7 @@ class Failback final : public Part {
     const ShardRecords& records;
     const PeerReports& reports;
   };
-  Failback(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Failback(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void on_tick(Now now);
   // Records which replica took over in a shutdown handover, or while this node restarted. Called after each

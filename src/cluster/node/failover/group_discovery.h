@@ -25,7 +25,7 @@ class GroupDiscovery final : public Part {
     const ShardRecords& records;
     const PeerReports& reports;
   };
-  GroupDiscovery(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  GroupDiscovery(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Requires that this node knows a primary.
   [[nodiscard]] GroupView view(ClientLink client, MonoTime now) const;

@@ -25,7 +25,7 @@ class ManualFailover final : public Part {
     const Datasets& datasets;
     Links& bus_links;
   };
-  ManualFailover(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  ManualFailover(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Starts a manual failover at this replica. MFSTART is sent once the bus links that it needs are up.
   void request_failover(Now now);

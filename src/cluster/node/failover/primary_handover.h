@@ -30,7 +30,7 @@ class PrimaryHandover final : public Part {
     WriteLease& write_lease;
     const PeerReports& reports;
   };
-  PrimaryHandover(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  PrimaryHandover(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void begin_handover(Now now, std::span<const AcknowledgedOffset> acknowledged);
   void abandon_handover(Now now);

@@ -37,15 +37,13 @@ void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
   const StreamedMoves streamed = uses_.moves.take_told_slots();
   uses_.mf_state.end_failover();
   uses_.elections.end_election();
-  shared_.replaced =
-      Knowledge::Replaced{topology_.node(self().primary).id, topology_.node(self().primary).config_epoch};
-  uses_.roles.set_primary(kSelf);
-  shared_.promoted = now.mono;
+  uses_.roles.replace_own_primary();
+  edit<PromotionFacts>({}).promoted = now.mono;
   if (epoch) {
     log(EventLevel::kWarning, fmt::format("configEpoch set to {} after successful failover", epoch->value));
     uses_.epochs.take_won_epoch(*epoch);
     // A majority has just elected this node, so it skips the rejoin delay that follows a minority partition.
-    shared_.minority_at = {};
+    uses_.service.forget_minority();
   }
   uses_.owners.take_slots(slots);
   streamed.arrived().for_each([&](Slot slot) {

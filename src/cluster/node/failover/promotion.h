@@ -36,7 +36,7 @@ class Promotion final : public Part {
     OwnClaim& own_claim;
     const ShardRecords& records;
   };
-  Promotion(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Promotion(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void on_vote(const Arrival& arrival);  // Handles a voter's FAILOVER_AUTH_ACK on a replica.
   // Promotes this node. `epoch` is the epoch that it won, or nullopt if there was no election.

@@ -18,7 +18,7 @@ class ReplicaMigration final : public Part {
     Roles& roles;
     const ShardRecords& records;
   };
-  ReplicaMigration(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  ReplicaMigration(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void follow_orphan(Now now);  // each tick
 

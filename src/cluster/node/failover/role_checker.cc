@@ -24,7 +24,7 @@ bool RoleChecker::check_role(Now now) {
   }
   if (check_.update(topology_, now.mono, settings_.node_timeout)) {
     lease_.on_unchallenged(check_.begun_at());
-    shared_.unchallenged_at = now.mono;
+    note_unchallenged(now.mono);
     return true;
   }
   for (const NodeIndex index : check_.nodes_to_ask(topology_, now.mono)) {

@@ -22,7 +22,7 @@ class RoleChecker final : public Part {
     Heartbeats& heartbeats;
     const ManualFailoverState& mf_state;
   };
-  RoleChecker(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  RoleChecker(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Records the current replicas and voters. Called at startup, and each tick while the write lease is valid.
   void remember_electorate() { check_.remember_electorate(topology_); }
@@ -30,6 +30,8 @@ class RoleChecker final : public Part {
   // replaced it. Returns true once the answers of the voters and replicas rule out both a finished and an
   // imminent election.
   [[nodiscard]] bool check_role(Now now);
+  // Records that no failover can have replaced this primary.
+  void note_unchallenged(MonoTime now) { edit<RoleCheckFacts>({}).unchallenged_at = now; }
   void stop() { check_.stop(); }
   void forget(NodeIndex index);  // Called before the node is removed from the topology.
 

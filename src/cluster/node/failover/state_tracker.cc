@@ -38,8 +38,8 @@ bool StateTracker::is_unconfirmed(MonoTime now) const {
 void StateTracker::refresh_state(MonoTime now) {
   const ClusterState next = compute_state(now);
   if (next == shared_.state) return;
-  shared_.state = next;
-  shared_.has_served = shared_.has_served || next == ClusterState::kOk;
+  edit<ServiceFacts>({}).state = next;
+  edit<ServiceFacts>({}).has_served = shared_.has_served || next == ClusterState::kOk;
   if (!is_standalone(shared_.group_state))
     log(EventLevel::kWarning,
         fmt::format("Cluster state changed: {}", next == ClusterState::kOk ? "ok" : "fail"));
@@ -63,7 +63,7 @@ ClusterState StateTracker::compute_state(MonoTime now) {
   const Census& all = topology_.census();
   const bool covered = all.assigned_slots == kSlotCount && all.failed_owners == 0;
   const bool minority = !uses_.quorum.reaches_quorum();
-  if (minority) shared_.minority_at = now;
+  if (minority) edit<ServiceFacts>({}).minority_at = now;
   if (uses_.versions.refuses_clients()) return ClusterState::kFail;
   if (minority || (settings_.require_full_coverage && !covered)) return ClusterState::kFail;
 

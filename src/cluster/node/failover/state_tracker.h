@@ -18,10 +18,12 @@ class StateTracker final : public Part {
     const Versions& versions;
     const NodeQuorum& quorum;
   };
-  StateTracker(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  StateTracker(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Recomputes the cluster state. This is cheap enough to follow every input, so nothing is cached.
   void refresh_state(MonoTime now);
+  // Ends the delay that follows a minority partition.
+  void forget_minority() { edit<ServiceFacts>({}).minority_at = {}; }
   [[nodiscard]] bool is_starting(MonoTime now) const;
   // Returns whether this primary can reach a majority of the voters, but still refuses clients because it may
   // yet learn that a failover has replaced it.

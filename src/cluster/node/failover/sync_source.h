@@ -28,7 +28,7 @@ class SyncSource final : public Part {
     DataOrigin& data_origin;
     const PeerReports& reports;
   };
-  SyncSource(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  SyncSource(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void refresh_replication();
   void note_data(MonoTime now);  // Called when the server has reported a new replication status.

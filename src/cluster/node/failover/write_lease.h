@@ -31,7 +31,7 @@ class WriteLease final : public Part {
     const ManualFailoverState& mf_state;
     const ShardRecords& records;
   };
-  WriteLease(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  WriteLease(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void note_answer(const Arrival& arrival);  // Records that a ping was answered.
   void expect_election(Now now);  // Called when another node has, or may have, marked this node FAIL.

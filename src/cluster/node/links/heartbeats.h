@@ -43,7 +43,7 @@ class Heartbeats final : public Part {
     SyncMessages& sync_messages;
     const VoteRelease& vote_release;
   };
-  Heartbeats(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Heartbeats(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void ping(NodeIndex index, Now now);
   void send_heartbeat(MessageType type, LinkId link, NodeIndex to, Now now, const Extras& extras = {});

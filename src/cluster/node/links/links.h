@@ -16,7 +16,7 @@ class Links final : public Part {
     const OwnAddress& own_address;
     NodeEditor& rows;
   };
-  Links(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Links(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   bool open_link(NodeIndex index, MonoTime now);  // Returns true if it started a connection attempt.
   [[nodiscard]] LinkId new_link(NodeIndex index);

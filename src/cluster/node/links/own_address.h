@@ -19,7 +19,7 @@ class OwnAddress final : public Part {
   struct Uses {
     NodeEditor& rows;
   };
-  OwnAddress(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  OwnAddress(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void start();
   void on_settings(std::string_view former_announce_ip);

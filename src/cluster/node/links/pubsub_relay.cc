@@ -40,11 +40,6 @@ PacketHeader PubSubRelay::header(MessageType type) {
   return header;
 }
 
-bool PubSubRelay::can_receive(NodeIndex index) const {
-  const NodeLinks& link = links(index);
-  return link.out_is_up && link.is_known_there && !health_.at(index).hearsay;
-}
-
 // Returns whether to queue messages for the node. A PFAIL or FAIL node is unlikely to reconnect in time.
 bool PubSubRelay::should_queue(NodeIndex index) const {
   const Node& node = topology_.node(index);
@@ -78,7 +73,7 @@ void PubSubRelay::publish(const PublishBody& message, Audience audience) {
   each_other([&](NodeIndex index) {
     if (topology_.node(index).in_handshake() || !is_for(index, audience)) return;
     // If messages are already queued for the node, queue this one too to preserve their order.
-    const bool send_now = can_receive(index) && (queues_.empty() || queue_for(index) == nullptr);
+    const bool send_now = conditions_.can_receive(index) && (queues_.empty() || queue_for(index) == nullptr);
     if (!send_now && !should_queue(index)) return;
     if (bytes == nullptr) {
       bytes =
@@ -104,7 +99,7 @@ void PubSubRelay::note_who_knows_us(MonoTime now) {
 void PubSubRelay::send_waiting(MonoTime now) {
   for (Queue& queue : queues_) {
     auto& messages = queue.messages;
-    if (can_receive(queue.to)) {
+    if (conditions_.can_receive(queue.to)) {
       for (const Waiting& message : messages)
         uses_.heartbeats.send_at_once(links(queue.to).out, message.type, message.bytes);
       messages.clear();

@@ -19,7 +19,7 @@ class PubSubRelay final : public Part {
     Heartbeats& heartbeats;
     const ManualFailoverState& mf_state;
   };
-  PubSubRelay(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  PubSubRelay(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void publish(const PublishBody& message, Audience audience);
   void on_message(const Arrival& arrival);
@@ -48,7 +48,6 @@ class PubSubRelay final : public Part {
     std::size_t size = 0;
     std::deque<Waiting> messages;
   };
-  [[nodiscard]] bool can_receive(NodeIndex index) const;
   [[nodiscard]] bool should_queue(NodeIndex index) const;
   [[nodiscard]] Queue* queue_for(NodeIndex index);
   void enqueue(NodeIndex index, MessageType type, const PacketBytes& bytes);

@@ -14,7 +14,7 @@ class UnverifiedNodes final : public Part {
   struct Uses {
     Links& bus_links;
   };
-  UnverifiedNodes(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  UnverifiedNodes(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void mark_unverified(NodeIndex index, MonoTime now);
   // Marks the node as verified, because it answered or an operator's command named it. It is saved and

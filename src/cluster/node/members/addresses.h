@@ -18,7 +18,7 @@ class Addresses final : public Part {
     const OwnAddress& own_address;
     NodeEditor& rows;
   };
-  Addresses(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Addresses(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void update_address(const Arrival& arrival);
   // Records that the node has answered at the address that this node has for it.

@@ -9,8 +9,8 @@ void Departure::leave_cluster(Kind kind) {
   const bool was_replica = self().is_replica();
   const bool was_member = topology_.node_count() > 1 || topology_.assigned_slots() > 0;
   save_first();
-  shared_.has_left_cluster = true;
-  shared_.has_protected_peers = false;
+  uses_.settings_exchange.on_left_cluster();
+  uses_.drift.on_left_cluster();
   uses_.forming.on_reset();
   uses_.records.on_reset(hard);
   uses_.marks.set({});
@@ -24,8 +24,7 @@ void Departure::leave_cluster(Kind kind) {
   for (std::uint16_t s = 0; s < kSlotCount; ++s) uses_.owners.move_slot({s}, kNoNode);
   uses_.forgetting.forget_all();
   // The shard that this node leaves may go on under this node's ID.
-  shared_.shard_id = hard ? NodeId{} : *NodeId::parse(random_.hex(NodeId::kSize));
-  shared_.shard_id_source = {};
+  uses_.roles.reset_shard_id(hard ? NodeId{} : *NodeId::parse(random_.hex(NodeId::kSize)));
   if (hard) {
     uses_.epochs.reset();
     uses_.rows.rename_self(*NodeId::parse(random_.hex(NodeId::kSize)));

@@ -5,6 +5,8 @@
 #include "failover/sync_source.h"
 #include "members/forgetting.h"
 #include "members/forming.h"
+#include "settings/drift.h"
+#include "settings/settings_exchange.h"
 #include "slots/owners.h"
 #include "state/decisions.h"
 #include "state/epochs.h"
@@ -32,8 +34,10 @@ class Departure final : public Part {
     Roles& roles;
     NodeEditor& rows;
     Versions& versions;
+    Drift& drift;
+    SettingsExchange& settings_exchange;
   };
-  Departure(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Departure(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   enum class Kind : std::uint8_t { kSoftReset, kHardReset, kDissolution, kReplacement };
   // Forgets all other nodes and slots, and decides what becomes of the node's other stored state.

@@ -30,7 +30,7 @@ class Discovery final : public Part {
     Removal& removal;
     NodeEditor& rows;
   };
-  Discovery(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Discovery(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void meet(const NodeAddress& address, MonoTime now);
   void start_handshake_with_sender(const Arrival& arrival);

@@ -54,8 +54,8 @@ void FailureDetector::ping_members(Now now) {
 void FailureDetector::detect_own_stall(MonoTime now) {
   const milliseconds longest = std::max(settings_.node_timeout / 2, 3 * kClusterTick);
   const bool is_first_tick = shared_.last_tick == MonoTime{};
-  if (take_own_stall(shared_.last_tick, now, longest) == nanoseconds{0} || is_first_tick) return;
-  shared_.stood_still_at = now;
+  if (take_own_stall(edit<TickFacts>({}).last_tick, now, longest) == nanoseconds{0} || is_first_tick) return;
+  edit<TickFacts>({}).stood_still_at = now;
   each_other([&](NodeIndex index) {
     if (health(index).ping_pending()) health(index).ping_sent = now;
   });

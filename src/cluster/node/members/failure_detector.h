@@ -29,7 +29,7 @@ class FailureDetector final : public Part {
     const ShardRecords& records;
     const PeerReports& reports;
   };
-  FailureDetector(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  FailureDetector(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Opens missing links, sends due pings and checks for timeouts. Called each tick.
   void ping_members(Now now);

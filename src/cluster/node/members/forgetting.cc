@@ -124,7 +124,8 @@ bool Forgetting::accepts_bus_forget(NodeIndex index, MonoTime now) const {
   const NodeHealth& heard = health_.at(index);
   if (can_fail_over(index) && now - heard.failed_at < max_forget_delay(settings_.node_timeout)) return false;
   if (uses_.quorum.depends_on(index)) return false;
-  return node.slot_count == 0 || (node.has_failed() && now - heard.data_received > settings_.node_timeout);
+  return node.slot_count == 0 ||
+         (node.has_failed() && conditions_.is_silent(index, settings_.node_timeout, now));
 }
 
 // Handles a PING from an unknown node. If the node was removed only by a FORGET received over the bus, it is

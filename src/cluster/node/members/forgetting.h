@@ -28,7 +28,7 @@ class Forgetting final : public Part {
     const NodeQuorum& quorum;
     const ShardRecords& records;
   };
-  Forgetting(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Forgetting(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Handles CLUSTER FORGET. Removes and bans the node, either immediately or later in finish_deferred.
   void forget(NodeIndex index, Now now);

@@ -25,6 +25,7 @@ class NodeEditor;
 class Owners;
 class RemovalCheck;
 class RestartGuard;
+class RoleChecker;
 class Roles;
 class Seeds;
 class Versions;
@@ -44,8 +45,9 @@ class Forming final : public Part {
     RestartGuard& guard;
     Versions& versions;
     const NodeQuorum& quorum;
+    RoleChecker& role_checker;
   };
-  Forming(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Forming(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void restore(const forming::FormingState& memory, MonoTime now);
   [[nodiscard]] const forming::FormingState& memory() const { return state_; }

@@ -8,6 +8,7 @@
 #include <skein/cluster/forming/adoption.h>
 
 #include "elections/roles.h"
+#include "failover/role_checker.h"
 #include "links/links.h"
 #include "members/forming.h"
 #include "members/seeds.h"
@@ -116,7 +117,7 @@ void Forming::enter_planned_group(bool was_interrupted, Now now) {
                       now);
   }
   // A new group has had no failover, so its primary need not pause to learn of one.
-  shared_.unchallenged_at = now.mono;
+  uses_.role_checker.note_unchallenged(now.mono);
 }
 
 // Keeps the plan until each of its nodes has answered as a member, because that is how a late node learns it.
@@ -124,7 +125,7 @@ void Forming::finish_group_plan(Now now) {
   note_obstacle(std::nullopt, now);
   const bool is_awaited = std::ranges::any_of(state_.plan().nodes, [&](const forming::PlanNode& planned) {
     const NodeIndex index = topology_.find(planned.id);
-    return !index.is_none() && index != kSelf && health_.at(index).data_received == MonoTime{};
+    return !index.is_none() && index != kSelf && !conditions_.was_heard(index);
   });
   if (!is_awaited) save_state({});
 }

@@ -18,7 +18,7 @@ class NameSearch final : public Part {
     Addresses& addresses;
     Links& bus_links;
   };
-  NameSearch(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  NameSearch(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void on_tick(MonoTime now);
   // These handlers ignore links that were not opened for a host name search.

@@ -31,7 +31,7 @@ class Removal final : public Part {
     Roles& roles;
     NodeEditor& rows;
   };
-  Removal(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Removal(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void remove_node(NodeIndex index);
 

@@ -20,7 +20,7 @@ class RemovalCheck final : public Part {
   struct Uses {
     Heartbeats& heartbeats;
   };
-  RemovalCheck(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  RemovalCheck(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // If this node may have been removed, asks the primaries whether they know it, and updates is_removed().
   // The check is skipped while `is_joining` is true, because the other nodes need not know this node yet.

@@ -10,9 +10,6 @@ namespace skein::member {
 
 namespace {
 
-// While a repair is needed, every node is pinged twice a second.
-constexpr seconds kPresentWithin{2};
-
 // A node's port is unknown once another node has answered at its address.
 bool has_name(const Node& node, std::string_view hostname, std::uint16_t port) {
   return !hostname.empty() && node.hostname == hostname &&
@@ -30,19 +27,12 @@ NodeIndex RollCall::find_node(Matches&& matches) const {
   return found;
 }
 
-bool RollCall::is_present(NodeIndex index) const {
-  if (index.is_none() || index == kSelf) return index == kSelf;
-  const NodeHealth& heard = health_.at(index);
-  return !heard.hearsay && conditions_.is_running(topology_.node(index).id, shared_.last_tick) &&
-         heard.was_heard_within(kPresentWithin, shared_.last_tick);
-}
-
 // A replaced node that keeps running must not replace its own successor. If this node has met them in the
 // wrong order, the seeds show which one has the name now.
 bool RollCall::has_successor(NodeIndex index) const {
   const NodeIndex successor = find_node([&](NodeIndex other, const Node& node) {
     if (other == index || !has_name(topology_.node(index), node.hostname, node.address.port) ||
-        !is_present(other))
+        !conditions_.is_present(other))
       return false;
     const MonoTime met = std::max(health_.at(other).added, joined_);
     return met + settings_.node_timeout >= health_.at(index).added ||
@@ -57,7 +47,8 @@ bool RollCall::is_replaced(NodeIndex index) const {
 
 bool RollCall::is_name_taken(const forming::SeedReply& seed) const {
   const auto is_namesake = [&](NodeIndex index, const Node& node) {
-    return node.id != seed.id && is_present(index) && has_name(node, seed.hostname, seed.address.port);
+    return node.id != seed.id && conditions_.is_present(index) &&
+           has_name(node, seed.hostname, seed.address.port);
   };
   return !find_node(is_namesake).is_none();
 }
@@ -72,7 +63,7 @@ NodeIndex RollCall::find_missed_primary() const {
 NodeIndex RollCall::find_recorded_owner() const {
   if (!uses_.records.is_synchronous()) return kNoNode;
   const NodeIndex primary = topology_.find(uses_.records.record()->primary().node);
-  return is_present(primary) && topology_.node(primary).is_voter() ? primary : kNoNode;
+  return conditions_.is_present(primary) && topology_.node(primary).is_voter() ? primary : kNoNode;
 }
 
 bool RollCall::has_moved_to_replaced_owner() const {
@@ -105,9 +96,9 @@ std::size_t RollCall::expected_nodes() const {
 std::string RollCall::find_missing() const {
   std::set<std::pair<std::string_view, std::uint16_t>> names;
   const NodeIndex missing = find_node([&](NodeIndex index, const Node& node) {
-    if (node.hostname.empty()) return !is_present(index) && node.is_voter();
+    if (node.hostname.empty()) return !conditions_.is_present(index) && node.is_voter();
     names.emplace(node.hostname, node.address.port);
-    return !is_present(index) && !is_replaced(index);
+    return !conditions_.is_present(index) && !is_replaced(index);
   });
   if (!missing.is_none())
     return name_node(topology_.node(missing)) + " does not answer, and has not been replaced";
@@ -135,9 +126,9 @@ bool RollCall::should_take_over() const {
   if (self().is_primary() ? !self().is_voter() : self().primary.is_none() || settings_.replica_no_failover)
     return false;
   const ShardRecords& records = uses_.records;
-  const auto answers = [&](const NodeId& id) { return is_present(topology_.find(id)); };
+  const auto answers = [&](const NodeId& id) { return conditions_.is_present(topology_.find(id)); };
   const bool has_quorum = !records.is_synchronous() || records.record()->is_quorum(answers);
-  if (has_quorum && (self().is_primary() || is_present(self().primary))) return false;
+  if (has_quorum && (self().is_primary() || conditions_.is_present(self().primary))) return false;
   const auto is_intact = [&](const insync::Member& member) {
     return answers(member.node) && !records.has_restarted(member);
   };
@@ -147,15 +138,15 @@ bool RollCall::should_take_over() const {
   const NodeIndex primary = self().is_primary() ? kSelf : self().primary;
   const auto is_better = [&](NodeIndex index, const Node& node) {
     const bool is_of_shard = index == primary || node.primary == primary || records.is_in_shard(node.id);
-    return index != kSelf && is_of_shard && (node.is_replica() || node.is_voter()) && is_present(index) &&
-           has_better_copy(index);
+    return index != kSelf && is_of_shard && (node.is_replica() || node.is_voter()) &&
+           conditions_.is_present(index) && has_better_copy(index);
   };
   return records.leads() || find_node(is_better).is_none();
 }
 
 NodeIndex RollCall::find_orphan() const {
   return find_node([&](NodeIndex index, const Node& node) {
-    return node.is_replica() && is_present(index) && !is_present(node.primary);
+    return node.is_replica() && conditions_.is_present(index) && !conditions_.is_present(node.primary);
   });
 }
 
@@ -163,7 +154,8 @@ std::string RollCall::find_possible_holder() const {
   if (const NodeIndex orphan = find_orphan(); !orphan.is_none())
     return fmt::format("the replica {} has not taken over", name_node(topology_.node(orphan)));
   const NodeIndex listed = find_node([&](NodeIndex index, const Node&) {
-    return !is_present(index) && shared_.last_tick - health_.at(index).named_at < kPresentWithin;
+    return !conditions_.is_present(index) &&
+           shared_.last_tick - health_.at(index).named_at < PeerConditions::kPresentWithin;
   });
   return listed.is_none() ? "" : "other nodes still list " + name_node(topology_.node(listed));
 }
@@ -173,7 +165,7 @@ SlotBitmap RollCall::choose_lost_slots() const {
     return node.is_primary() && !node.is_voter() && !node.is_witness;
   };
   const auto goes_first = [&](NodeIndex index, const Node& node) {
-    return is_spare(node) && is_present(index) && node.id < self().id;
+    return is_spare(node) && conditions_.is_present(index) && node.id < self().id;
   };
   if (!is_spare(self()) || !find_node(goes_first).is_none() || !find_possible_holder().empty()) return {};
   const std::size_t owners = topology_.voter_count();

@@ -18,7 +18,7 @@ class RollCall final : public Part {
     const PeerReports& reports;
     const Seeds& seeds;
   };
-  RollCall(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  RollCall(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void set_joined(MonoTime time) { joined_ = time; }
 
@@ -51,7 +51,6 @@ class RollCall final : public Part {
   // Returns the first node for which `matches(NodeIndex, const Node&)` is true, or kNoNode.
   template <typename Matches>
   [[nodiscard]] NodeIndex find_node(Matches&& matches) const;
-  [[nodiscard]] bool is_present(NodeIndex index) const;
   [[nodiscard]] std::size_t expected_nodes() const;
   [[nodiscard]] bool has_better_copy(NodeIndex other) const;
 

@@ -14,7 +14,7 @@ namespace skein::member {
 
 class SeedResolver final : public Part {
  public:
-  explicit SeedResolver(Knowledge& shared) : Part(shared) {}
+  explicit SeedResolver(SharedState& shared) : Part(shared) {}
 
   // Replaces the seed list and discards all DNS results.
   void reset(std::vector<ServerAddress> seeds);

@@ -23,7 +23,7 @@ class Seeds final : public Part {
     Addresses& addresses;
     Links& bus_links;
   };
-  Seeds(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses), resolver_(shared) {}
+  Seeds(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses), resolver_(shared) {}
 
   // Sends `question` to each seed that is due to be queried. If the seed list has changed, earlier replies
   // are discarded. If `question` has changed, it is sent immediately. If it is nullopt, the seeds are queried

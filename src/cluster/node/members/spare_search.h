@@ -23,7 +23,7 @@ class SpareSearch final : public Part {
   struct Uses {
     Heartbeats& heartbeats;
   };
-  SpareSearch(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  SpareSearch(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void start(Now now, bool relies_on_rdb);
   void stop() { search_.reset(); }

@@ -28,7 +28,7 @@ class MigrationJobs final : public Part, public SlotMigrator {
     MarkStore& store;
     const SlotMoves& moves;
   };
-  MigrationJobs(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  MigrationJobs(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   [[nodiscard]] std::vector<MigrationStep> advance(const MigrationOwnerStatus& status, Now now);
 

@@ -39,7 +39,7 @@ class SlotTransfer final : public Part {
     const OwnClaim& own_claim;
     const NodeQuorum& quorum;
   };
-  SlotTransfer(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  SlotTransfer(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Checks whether the replicas have saved the migration state, and advances the handover as far as possible.
   // `has_link` is true while the current migration job still uses its connection to the other primary.

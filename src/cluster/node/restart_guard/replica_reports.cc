@@ -191,7 +191,7 @@ ShardCopy RestartGuard::copy_of(NodeIndex index, const Peer& peer, const ShardCo
     copy.fallback = {kTrustInSyncedReplica, heard.offset};
     if (!copy.can_be_elected) copy.failed_handovers = std::numeric_limits<int>::max();
   }
-  if (!follows || now - heard.data_received > settings_.node_timeout) copy.state = State::kSilent;
+  if (!follows || conditions_.is_silent(index, settings_.node_timeout, now)) copy.state = State::kSilent;
   return copy;
 }
 

@@ -35,7 +35,7 @@ class RestartGuard final : public Part {
     const RecoveryLog& recovery_log;
     DataOrigin& data_origin;
   };
-  RestartGuard(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  RestartGuard(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Starts recovery when the server has loaded its files. `loaded` is unset if they had no data.
   void begin(const std::optional<DataPosition>& loaded, Now now);

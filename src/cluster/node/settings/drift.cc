@@ -41,7 +41,7 @@ const Drift::Entry& Drift::entry(const NodeId& id) const {
 
 void Drift::set_own(const Fingerprint& fingerprint, MonoTime now) {
   if (!own_.update(fingerprint, now)) return;
-  shared_.fingerprint = fingerprint.encode();
+  edit<DriftFacts>({}).fingerprint = fingerprint.encode();
   ++revision_;
   has_untold_peers_ = true;
 }
@@ -79,7 +79,7 @@ void Drift::track_protected_peers() {
   });
   const bool noted =
       settings_.shares_settings && (is_any_protected || (shared_.has_protected_peers && !is_complete));
-  if (std::exchange(shared_.has_protected_peers, noted) != noted) save_lazily();
+  if (std::exchange(edit<DriftFacts>({}).has_protected_peers, noted) != noted) save_lazily();
 }
 
 PeerLogins Drift::compare_logins(const Fingerprint& own) const {
@@ -88,7 +88,7 @@ PeerLogins Drift::compare_logins(const Fingerprint& own) const {
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (index == kSelf || node.in_handshake()) return;
     const Fingerprint& peer = of(node.id).announced;
-    if (health_.at(index).data_received != MonoTime{} && !node.is_flagged()) peers.reaches_any = true;
+    if (conditions_.was_heard(index) && !node.is_flagged()) peers.reaches_any = true;
     if (peer.users == 0) peers.knows_all = false;
     if (!peer.is_protected()) return;
     peers.any_protected = true;

@@ -18,7 +18,7 @@ class Drift final : public Part {
   struct Uses {
     Heartbeats& heartbeats;
   };
-  Drift(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Drift(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void set_own(const Fingerprint& fingerprint, MonoTime now);
   void set_plain_passwords(const NodeId& id, Fingerprint::Hash hash);
@@ -30,6 +30,7 @@ class Drift final : public Part {
   [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
   // Returns a warning if `target`, which is to get the data of `source`, differs from it.
   [[nodiscard]] std::string describe(const NodeId& target, const NodeId& source) const;
+  void on_left_cluster() { edit<DriftFacts>({}).has_protected_peers = false; }
 
  private:
   struct Entry : KnownFingerprint {

@@ -24,7 +24,7 @@ bool is_established(const Packet& heartbeat, std::string_view own_fingerprint) {
 }  // namespace
 
 // The seed comes from a copy of the node's generator, so that the node's other choices do not depend on it.
-SettingsExchange::SettingsExchange(Knowledge& shared, const Uses& uses)
+SettingsExchange::SettingsExchange(SharedState& shared, const Uses& uses)
     : Part(shared),
       uses_(uses),
       machine_(self().id, Random(Random(random_).next()),
@@ -125,7 +125,7 @@ void SettingsExchange::on_heartbeat(const Arrival& arrival) {
   const settings_record::State& own = machine_.store().state();
   if (!knew_slots_ && own.record && !own.has_other_acceptors() &&
       status.saved.cluster != own.record->id.cluster && is_established(arrival.packet, shared_.fingerprint))
-    shared_.has_left_cluster = true;
+    has_left_cluster_ = true;
 }
 
 void SettingsExchange::on_message(const Arrival& arrival) {
@@ -163,14 +163,14 @@ bool SettingsExchange::awaits_first_record() const {
   if (!settings_.shares_settings || !machine_.store().status().applied.is_none() || keys_.total_keys() > 0)
     return false;
   const NodeIndex primary = self().primary;
-  return machine_.is_behind() || (!primary.is_none() && health_.at(primary).data_received == MonoTime{});
+  return machine_.is_behind() || (!primary.is_none() && !conditions_.was_heard(primary));
 }
 
 // A node that has forgotten all others has left without a reset. decide_start() has the same rules.
 bool SettingsExchange::must_retire() const {
   const settings_record::State& state = machine_.store().state();
   if (!settings_.shares_settings) return state.record || state.vote.value;
-  return shared_.has_left_cluster ||
+  return has_left_cluster_ ||
          (topology_.node_count() == 1 && topology_.assigned_slots() == 0 && state.has_other_acceptors());
 }
 
@@ -190,7 +190,7 @@ void SettingsExchange::update(MonoTime now) {
     machine_.retire();
     on_input();
   }
-  shared_.has_left_cluster = false;
+  has_left_cluster_ = false;
   knew_slots_ = topology_.assigned_slots() > 0;
   // The caller of a waiting change may now need a password.
   if (std::exchange(had_protected_peers_, shared_.has_protected_peers) != shared_.has_protected_peers)
@@ -204,9 +204,9 @@ void SettingsExchange::update(MonoTime now) {
     if (is_in_use() && refreshed_revision_ != topology_.revision()) refresh_peers(now);
     machine_.advance(now);
     send_messages(now);
-    shared_.settings_status = settings_.shares_settings ? encode(store.status()) : "";
+    edit<SharedSettingsFacts>({}).settings_status = settings_.shares_settings ? encode(store.status()) : "";
   }
-  shared_.awaits_settings = awaits_first_record();
+  edit<SharedSettingsFacts>({}).awaits_settings = awaits_first_record();
 }
 
 // The link is checked again, because it may have been replaced since the machine was told about it.

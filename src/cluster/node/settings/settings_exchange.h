@@ -15,7 +15,7 @@ class SettingsExchange final : public Part {
   struct Uses {
     Heartbeats& heartbeats;
   };
-  SettingsExchange(Knowledge& shared, const Uses& uses);
+  SettingsExchange(SharedState& shared, const Uses& uses);
 
   [[nodiscard]] settings_record::Machine& machine() { return machine_; }
 
@@ -35,6 +35,7 @@ class SettingsExchange final : public Part {
   void update(MonoTime now);
 
   [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;  // In settings_findings.cc.
+  void on_left_cluster() { has_left_cluster_ = true; }
 
  private:
   [[nodiscard]] bool is_in_use() const {
@@ -51,6 +52,7 @@ class SettingsExchange final : public Part {
   void log_changes(MonoTime now);
 
   const Uses uses_;
+  bool has_left_cluster_ = false;  // The record has yet to be retired.
   settings_record::Machine machine_;
   bool has_input_ = true;
   bool had_protected_peers_ = false;

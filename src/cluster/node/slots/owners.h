@@ -19,7 +19,7 @@ class Owners final : public Editor {
     OwnClaim& own_claim;
     const ShardRecords& records;
   };
-  Owners(Knowledge& shared, const Uses& uses) : Editor(shared), uses_(uses) {}
+  Owners(SharedState& shared, const Uses& uses) : Editor(shared), uses_(uses) {}
 
   // With `cluster-quorum nodes`, a move to this node happens only when the shard record has it (rule 16).
   void move_slot(Slot slot, NodeIndex to);

@@ -21,7 +21,7 @@ class SlotMoves final : public Part {
     Owners& owners;
     const MarkStore& marks;
   };
-  SlotMoves(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  SlotMoves(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // As a replica: what its primary shows.
   void learn_open_slots(const Arrival& arrival);

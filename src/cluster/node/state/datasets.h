@@ -25,7 +25,7 @@ class Datasets final : public Part {
     const RecoveryLog& recovery_log;
     const Versions& versions;
   };
-  Datasets(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Datasets(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Call this before answering the heartbeat, because the answer can depend on the sender's report.
   void on_heartbeat(const Arrival& arrival);

@@ -18,7 +18,7 @@ class Decisions final : public Part {
   struct Uses {
     const OpenSlots& open_slots;
   };
-  Decisions(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Decisions(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // A log line that CLUSTER DOCTOR shows again. `verdict` is its name in the code.
   void decide(EventLevel level, std::string_view verdict, std::string text, Now now);

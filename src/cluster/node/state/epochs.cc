@@ -58,7 +58,7 @@ void Epochs::learn_current_epoch(Epoch epoch) {
 void Epochs::set_config_epoch_of(NodeIndex index, Epoch epoch) {
   if (topology_.node(index).config_epoch == epoch) return;
   edited_topology_.edit(index, [&](Node& node) { node.config_epoch = epoch; });
-  ++shared_.epoch_changes;
+  ++edit<EpochFacts>({}).epoch_changes;
 }
 
 // Stores the sender's config epoch. The caller must also apply the slot claim in the same packet. Otherwise

@@ -15,7 +15,7 @@ class Epochs final : public Editor {
     const ManualFailoverState& mf_state;
     OwnClaim& own_claim;
   };
-  Epochs(Knowledge& shared, const Uses& uses) : Editor(shared), uses_(uses) {}
+  Epochs(SharedState& shared, const Uses& uses) : Editor(shared), uses_(uses) {}
 
   void restore(const SavedState& saved);
   void reset();                  // Clears the epochs and votes for CLUSTER RESET HARD.

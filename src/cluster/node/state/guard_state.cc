@@ -124,7 +124,7 @@ void GuardState::update_served_at(bool is_synced) {
   }
   const NodeIndex primary = self().primary;
   const MonoTime heard_at = health_.at(primary).data_received;
-  if (!recovering_primary_.is_none() || !shared_.links[primary.value].out_is_up) unasked_since_ = now;
+  if (!recovering_primary_.is_none() || !tables_.links[primary.value].out_is_up) unasked_since_ = now;
   if (heard_at - unasked_since_ > kLongestTimeToAsk)
     served_at_ = std::min(now, heard_at + settings_.node_timeout / 2);
   // The other nodes must still hear a primary that they have not marked FAIL by now.

@@ -24,7 +24,7 @@ class GuardState final : public Part {
   struct Uses {
     const Versions& versions;
   };
-  GuardState(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  GuardState(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   [[nodiscard]] GuardPhase phase() const { return phase_; }
   void set_phase(GuardPhase next) { phase_ = next; }

@@ -17,6 +17,7 @@
 #include <skein/cluster/node/rules/lease.h>
 #include <skein/cluster/node/rules/voting.h>
 #include <skein/cluster/node/types/inputs.h>
+#include <skein/cluster/node/types/saved_state.h>
 #include <skein/cluster/node/types/settings.h>
 
 #include "outbox.h"
@@ -122,12 +123,126 @@ struct Claim {
 // kHeir means that the new primary has replaced this node or its primary, and so has the same shard's data.
 enum class Successor : std::uint8_t { kHeir, kStranger };
 
-struct Knowledge {
-  Knowledge(NodeSettings its_settings, Random its_random, const SlotKeys& its_keys, Topology its_topology)
-      : settings(std::move(its_settings)),
-        random(its_random),
-        keys(its_keys),
-        topology_(std::move(its_topology)) {}
+// A function that takes a WriteKey<Owner> can be called only by that class, which passes `{}`.
+template <typename Owner>
+class WriteKey {
+  friend Owner;
+  WriteKey() {}  // NOLINT(modernize-use-equals-default): a defaulted one could be bypassed.
+};
+
+class Drift;
+class Epochs;
+class FailureDetector;
+class GroupMembership;
+class Member;
+class Promotion;
+class ReplicaExchange;
+class RoleChecker;
+class Roles;
+class SettingsExchange;
+class StateTracker;
+class Versions;
+
+// Each of the following structs has the fields that one component writes, with Part::edit(). All components
+// can read them.
+
+struct InputFacts {
+  using Owner = Member;
+  NodeSettings settings;
+  DataStatus data;
+  MonoTime started{};
+  MonoTime restarted{};  // It is set only if the node had a nodes.conf.
+  std::uint64_t ticks = 0;
+};
+
+struct TickFacts {
+  using Owner = FailureDetector;
+  MonoTime last_tick{};
+  MonoTime stood_still_at{};  // When the last stall of this process ended.
+};
+
+struct ServiceFacts {
+  using Owner = StateTracker;
+  ClusterState state = ClusterState::kFail;
+  bool has_served = false;  // The state has been ok since the start.
+  MonoTime minority_at{};   // The last time at which too few voters were reachable.
+};
+
+struct RoleFacts {
+  using Owner = Roles;
+  // The ID that CLUSTER MYSHARDID and heartbeats report; if it is empty, they report this node's ID. A
+  // replica takes it from its primary, and keeps it when it is promoted.
+  NodeId shard_id;
+  NodeId shard_id_source;  // The primary that this node last followed.
+  struct Replaced {
+    NodeId id;
+    Epoch epoch;
+  };
+  std::optional<Replaced> replaced;  // The primary that this node has replaced, with its epoch at that time.
+  std::uint64_t role_changes = 0;
+};
+
+struct PromotionFacts {
+  using Owner = Promotion;
+  MonoTime promoted{};
+};
+
+struct RoleCheckFacts {
+  using Owner = RoleChecker;
+  MonoTime unchallenged_at{};  // When this primary last found that no failover has replaced it.
+};
+
+struct EpochFacts {
+  using Owner = Epochs;
+  std::uint64_t epoch_changes = 0;
+};
+
+struct VersionFacts {
+  using Owner = Versions;
+  // The highest generation of its shard that this node has chosen, held or heard of. It is a lower bound for
+  // the next generation, and says nothing about this node's data.
+  Generation highest_generation;
+};
+
+struct SharedSettingsFacts {
+  using Owner = SettingsExchange;
+  std::string settings_status;   // The extension for heartbeats.
+  bool awaits_settings = false;  // This node must get no data, because it lacks the settings record.
+};
+
+struct DriftFacts {
+  using Owner = Drift;
+  std::string fingerprint;           // The extension for heartbeats.
+  bool has_protected_peers = false;  // See Drift::track_protected_peers.
+};
+
+struct ExchangeFacts {
+  using Owner = ReplicaExchange;
+  // While a lent replica still has its former shard's data, it and its former primary name each other here.
+  NodeId exchange_partner;
+};
+
+struct GroupFacts {
+  using Owner = GroupMembership;
+  SavedGroup group;
+  GroupState group_state = GroupState::kMember;
+  bool wants_dissolution = false;  // CLUSTER DISSOLVE asks this primary to end its series of records.
+};
+
+// What every component can read. They get only a const reference to it.
+struct Knowledge : InputFacts,
+                   TickFacts,
+                   ServiceFacts,
+                   RoleFacts,
+                   PromotionFacts,
+                   RoleCheckFacts,
+                   EpochFacts,
+                   VersionFacts,
+                   SharedSettingsFacts,
+                   DriftFacts,
+                   ExchangeFacts,
+                   GroupFacts {
+  explicit Knowledge(Topology its_topology) : topology_(std::move(its_topology)) {}
 
   [[nodiscard]] const Topology& topology() const { return topology_; }
   [[nodiscard]] const Voter& voter() const { return voter_; }
@@ -135,58 +250,47 @@ struct Knowledge {
     return shard_id.is_none() ? topology_.self().id : shard_id;
   }
 
-  NodeSettings settings;
-  Random random;
-  const SlotKeys& keys;
-  Outbox outbox;
-  HealthTable health;
-  std::vector<NodeLinks> links;
-  Lease lease;
-  DataStatus data;
-  DataAge data_age;
-  // The highest generation of its shard that this node has chosen, held or heard of. It is a lower bound for
-  // the next generation, and says nothing about this node's data.
-  Generation highest_generation;
-  // The heartbeat extensions of SettingsExchange and Drift.
-  std::string settings_status;
-  std::string fingerprint;
-  bool awaits_settings = false;      // This node must get no data, because it lacks the settings record.
-  bool has_left_cluster = false;     // SettingsExchange has yet to retire the record.
-  bool has_protected_peers = false;  // See Drift::track_protected_peers.
-
-  // While a lent replica still has its former shard's data, it and its former primary name each other here.
-  NodeId exchange_partner;
-
-  SavedGroup group;
-  GroupState group_state = GroupState::kMember;
-  bool wants_dissolution = false;  // CLUSTER DISSOLVE asks this primary to end its series of records.
-
-  ClusterState state = ClusterState::kFail;
-  bool has_served = false;  // the state was ok before
-  MonoTime started{};
-  MonoTime restarted{};  // of a member that has lived before
-  MonoTime promoted{};   // of a replica that has taken over
-  struct Replaced {
-    NodeId id;
-    Epoch epoch;
-  };
-  // The ID that CLUSTER MYSHARDID and heartbeats report; if it is empty, they report this node's ID. A
-  // replica takes it from its primary, and keeps it when it is promoted.
-  NodeId shard_id;
-  NodeId shard_id_source;            // The primary that this node last followed.
-  std::optional<Replaced> replaced;  // the primary whose place it has taken, as it was then
-  MonoTime minority_at{};            // when too few voters were last in reach
-  MonoTime unchallenged_at{};        // when all who could have replaced it last said that nobody has
-  std::uint64_t epoch_changes = 0;
-  std::uint64_t ticks = 0;
-  MonoTime last_tick{};
-  MonoTime stood_still_at{};
-
  private:
   friend class Editor;
 
   Topology topology_;
   Voter voter_;
+};
+
+// What this node has observed of each peer. Each component that handles a peer's packets or links fills in
+// its own columns.
+struct PeerTables {
+  HealthTable health;
+  std::vector<NodeLinks> links;
+};
+
+// Holds everything that the components share. Only their base classes can open it.
+class SharedState {
+ public:
+  // `saved` supplies the initial values of the facts that nodes.conf records.
+  SharedState(NodeSettings settings, Random random, const SlotKeys& keys, Topology topology,
+              const std::optional<SavedState>& saved = std::nullopt)
+      : knowledge_(std::move(topology)), random_(random), keys_(keys) {
+    knowledge_.settings = std::move(settings);
+    if (!saved) return;
+    knowledge_.shard_id = saved->shard_id;
+    knowledge_.has_protected_peers = saved->has_protected_peers;
+    knowledge_.exchange_partner = saved->exchange_partner;
+    knowledge_.group = saved->group;
+  }
+
+ private:
+  friend class Part;
+  friend class Editor;
+
+  Knowledge knowledge_;
+  PeerTables tables_;
+  Random random_;
+  const SlotKeys& keys_;
+  Outbox outbox_;
+  // These two are state machines, to which several components report events.
+  Lease lease_;
+  DataAge data_age_;
 };
 
 }  // namespace skein::member

@@ -1,7 +1,7 @@
-// The base classes of a member's parts: a Part reads the topology and the
-// epochs, an Editor may change them.
+// The base classes of a cluster node's components.
 //
-// Each part holds its own state and decides on it. Its `Uses` are the parts that it calls, which all stand
+// A Part reads all shared state, and writes only the facts that it owns (knowledge.h). An Editor may also
+// change the topology and the epochs. A component's `Uses` are the components that it calls, which all come
 // before it in member.h.
 #pragma once
 
@@ -12,38 +12,46 @@ namespace skein::member {
 
 class Part {
  public:
-  explicit Part(Knowledge& shared)
-      : shared_(shared),
-        settings_(shared.settings),
-        random_(shared.random),
-        keys_(shared.keys),
-        outbox_(shared.outbox),
-        topology_(shared.topology()),
-        health_(shared.health),
-        voter_(shared.voter()),
-        lease_(shared.lease),
-        data_(shared.data),
-        data_age_(shared.data_age),
-        conditions_(shared) {}
+  explicit Part(SharedState& shared)
+      : shared_(shared.knowledge_),
+        tables_(shared.tables_),
+        settings_(shared_.settings),
+        random_(shared.random_),
+        keys_(shared.keys_),
+        outbox_(shared.outbox_),
+        topology_(shared_.topology()),
+        health_(shared.tables_.health),
+        voter_(shared_.voter()),
+        lease_(shared.lease_),
+        data_(shared_.data),
+        data_age_(shared.data_age_),
+        conditions_(shared_, tables_),
+        writable_(shared.knowledge_) {}
   Part(const Part&) = delete;
   Part& operator=(const Part&) = delete;
 
  protected:
   ~Part() = default;
 
+  // Returns some facts for writing, as in `edit<ServiceFacts>({}).state = next`. It compiles only in their
+  // owner.
+  template <typename Facts>
+  [[nodiscard]] Facts& edit(WriteKey<typename Facts::Owner> /*key*/) {
+    return writable_;
+  }
   void save_lazily() { outbox_.want_save(); }
   void save_first() { outbox_.mark_barrier(); }
   void log(EventLevel level, std::string text) { outbox_.push(LogEvent{level, std::move(text)}); }
   [[nodiscard]] const Node& self() const { return topology_.self(); }
   [[nodiscard]] NodeHealth& health(NodeIndex index) { return health_.at(index); }
-  [[nodiscard]] NodeLinks& links(NodeIndex index) { return shared_.links[index.value]; }
-  [[nodiscard]] const NodeLinks& links(NodeIndex index) const { return shared_.links[index.value]; }
+  [[nodiscard]] NodeLinks& links(NodeIndex index) { return tables_.links[index.value]; }
+  [[nodiscard]] const NodeLinks& links(NodeIndex index) const { return tables_.links[index.value]; }
   [[nodiscard]] bool reaches_majority() const {
     return topology_.census().reachable_voters > topology_.census().voters / 2;
   }
   // Grows when a claim judged before might be judged otherwise now.
   [[nodiscard]] std::uint64_t claim_stamp() const {
-    return topology_.slots_revision() + shared_.epoch_changes;
+    return topology_.slots_revision() + shared_.epoch_changes + shared_.role_changes;
   }
   // Calls `visit(NodeIndex)` for every member but this one; `visit` may add and remove nodes.
   template <typename Visit>
@@ -54,8 +62,9 @@ class Part {
     }
   }
 
-  Knowledge& shared_;
-  NodeSettings& settings_;
+  const Knowledge& shared_;
+  PeerTables& tables_;
+  const NodeSettings& settings_;
   Random& random_;
   const SlotKeys& keys_;
   Outbox& outbox_;
@@ -63,9 +72,12 @@ class Part {
   HealthTable& health_;
   const Voter& voter_;
   Lease& lease_;
-  DataStatus& data_;
+  const DataStatus& data_;
   DataAge& data_age_;
   const PeerConditions conditions_;
+
+ private:
+  Knowledge& writable_;
 };
 
 // A part that may change the topology and the epochs. Only these four can be one; all others ask them.
@@ -75,8 +87,10 @@ class Editor : public Part {
   friend class Roles;       // primaries, replicas, and who follows whom
   friend class Epochs;      // config epochs, the current epoch, and votes given
 
-  explicit Editor(Knowledge& shared)
-      : Part(shared), edited_topology_(shared.topology_), edited_voter_(shared.voter_) {}
+  explicit Editor(SharedState& shared)
+      : Part(shared),
+        edited_topology_(shared.knowledge_.topology_),
+        edited_voter_(shared.knowledge_.voter_) {}
   ~Editor() = default;
 
   Topology& edited_topology_;

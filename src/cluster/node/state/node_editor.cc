@@ -6,7 +6,7 @@ namespace skein::member {
 
 void NodeEditor::start(MonoTime now) {
   topology_.for_each_node([&](NodeIndex index, const Node&) { health_.on_added(index, now); });
-  shared_.links.resize(topology_.index_limit());
+  tables_.links.resize(topology_.index_limit());
 }
 
 void NodeEditor::resume(MonoTime now) {
@@ -26,15 +26,15 @@ std::optional<NodeIndex> NodeEditor::add(Node node, MonoTime now) {
     return std::nullopt;
   }
   health_.on_added(*index, now);
-  if (shared_.links.size() <= index->value) shared_.links.resize(std::size_t{index->value} + 1);
-  shared_.links[index->value] = {};
+  if (tables_.links.size() <= index->value) tables_.links.resize(std::size_t{index->value} + 1);
+  tables_.links[index->value] = {};
   return index;
 }
 
 void NodeEditor::remove(NodeIndex index) {
   edited_topology_.remove(index);
   health_.on_removed(index);
-  shared_.links[index.value] = {};
+  tables_.links[index.value] = {};
 }
 
 void NodeEditor::finish_handshake(NodeIndex met, const Packet& answer) {

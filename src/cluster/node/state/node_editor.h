@@ -10,7 +10,7 @@ namespace skein::member {
 
 class NodeEditor final : public Editor {
  public:
-  explicit NodeEditor(Knowledge& shared) : Editor(shared) {}
+  explicit NodeEditor(SharedState& shared) : Editor(shared) {}
 
   // Creates health and link entries for every node in the initial topology.
   void start(MonoTime now);

@@ -19,7 +19,7 @@ class NodeQuorum final : public Part {
     const ShardRecords& records;
     const PeerReports& reports;
   };
-  NodeQuorum(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  NodeQuorum(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void on_answer(const Arrival& arrival);
   // Called after each input, once the input's change to the records is known.

@@ -14,7 +14,7 @@ class OpenVotes final : public Part {
   struct Uses {
     Decisions& decisions;
   };
-  OpenVotes(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  OpenVotes(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Records a granted vote. Returns true if the vote is new and so must be saved to nodes.conf.
   bool open(OpenVote vote, MonoTime now);

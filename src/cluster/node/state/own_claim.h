@@ -16,7 +16,7 @@ class OwnClaim final : public Part {
   struct Uses {
     const ShardRecords& records;
   };
-  OwnClaim(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  OwnClaim(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Returns whether this primary needs a record to change its claim. That starts when it proposes the switch
   // to `nodes`, because the proposal can be chosen without its knowledge.

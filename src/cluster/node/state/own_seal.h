@@ -13,7 +13,7 @@ class OwnSeal final : public Part {
   struct Uses {
     ShardRecords& records;
   };
-  OwnSeal(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  OwnSeal(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void on_loaded(const Result<std::optional<insync::Seal>>& loaded);
   [[nodiscard]] std::optional<insync::SealWrite> next_write(const insync::SealStatus& status, MonoTime now);

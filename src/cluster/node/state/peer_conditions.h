@@ -10,6 +10,10 @@
 // |                             |                      | minority        |                     |           |
 // | is_out_of_contact           | unless it is back    | yes             | no                  | no        |
 // | is_gone                     | yes                  | silent for 4 T  | no                  | no        |
+// | is_present                  | no                   | no              | yes                 | for 2 s   |
+// | is_linked                   | yes                  | yes             | yes                 | no        |
+// | can_receive                 | no                   | no              | yes                 | no        |
+// | is_silent                   | no                   | no              | no                  | as given  |
 // | is_prompt                   | no                   | no              | yes                 | briefly   |
 //
 // T is the node timeout. The two flags alone are Node::is_flagged(), which code without links uses.
@@ -21,7 +25,7 @@ namespace skein::member {
 
 class PeerConditions {
  public:
-  explicit PeerConditions(const Knowledge& shared) : shared_(shared) {}
+  PeerConditions(const Knowledge& shared, const PeerTables& tables) : shared_(shared), tables_(tables) {}
 
   // Returns whether any packet of the node has arrived since this process started.
   [[nodiscard]] bool was_heard(NodeIndex node) const;
@@ -40,6 +44,16 @@ class PeerConditions {
   // Returns whether the outbound link is up and no ping has waited for `limit`. A stopping primary cannot
   // wait for T.
   [[nodiscard]] bool is_prompt(NodeIndex node, nanoseconds limit, MonoTime now) const;
+  // Decides whether a cache may replace nodes or take over slots. A node that only others know is not
+  // present.
+  static constexpr seconds kPresentWithin{2};  // While a repair is needed, nodes are pinged twice a second.
+  [[nodiscard]] bool is_present(NodeIndex node) const;
+  // Returns whether the node is reachable and this node has a link on which to send to it.
+  [[nodiscard]] bool is_linked(NodeIndex node) const;
+  // Returns whether the node would accept a Pub/Sub message on the outbound link now.
+  [[nodiscard]] bool can_receive(NodeIndex node) const;
+  // Returns whether no packet of the node has arrived for more than `limit`.
+  [[nodiscard]] bool is_silent(NodeIndex node, nanoseconds limit, MonoTime now) const;
   // Returns whether the bus links allow this node to support promoting `replica`. Clients may be unable to
   // reach a replica that accepts no connection from here, so other replicas that do are preferred.
   [[nodiscard]] bool is_reachable_candidate(NodeIndex replica) const;
@@ -51,6 +65,7 @@ class PeerConditions {
   [[nodiscard]] bool refuses_connections(NodeIndex node) const;
 
   const Knowledge& shared_;
+  const PeerTables& tables_;
 };
 
 }  // namespace skein::member

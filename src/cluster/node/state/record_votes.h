@@ -16,7 +16,7 @@ class RecordVotes final : public Part {
     ShardRecords& records;
     const PeerReports& reports;
   };
-  RecordVotes(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  RecordVotes(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Votes on the successor of the record `base`, unless the proposer would take slots back from another
   // primary. Returns that primary, or kNoNode.

@@ -16,7 +16,7 @@ class RecoveryLog final : public Part {
   struct Uses {
     const Versions& versions;
   };
-  RecoveryLog(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  RecoveryLog(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void restore(const RecoveryPoints& saved);
   // A replica that has kept running can win a recovery too. Its promotion then adds a point.

@@ -22,7 +22,7 @@ class ShardRecords final : public Part {
     PeerReports& reports;
   };
 
-  ShardRecords(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  ShardRecords(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void restore(const insync::SavedRecords& saved);
   [[nodiscard]] const insync::SavedRecords& saved() const {

@@ -20,7 +20,7 @@ class SyncMessages final : public Part {
     PeerReports& reports;
     const OwnSeal& seal;
   };
-  SyncMessages(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  SyncMessages(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Returns the synchronous replication extension for a heartbeat to a Skein node, or an empty string. `to`
   // may be kNoNode.

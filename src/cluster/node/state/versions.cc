@@ -17,8 +17,8 @@ Generation generation_of_record(const insync::RecordId& id) {
 
 }  // namespace
 
-Versions::Versions(Knowledge& shared, const Uses& uses)
-    : Part(shared), uses_(uses), id_random_(Random(shared.random).next()) {}
+Versions::Versions(SharedState& shared, const Uses& uses)
+    : Part(shared), uses_(uses), id_random_(Random(random_).next()) {}
 
 std::uint32_t Versions::shard_hash() const { return hash_shard_id(shared_.own_shard_id()); }
 
@@ -41,14 +41,14 @@ std::optional<DataVersion> Versions::version_of(const ReplicationId& id, ReplOff
 
 // A generation of a later epoch is ignored, because it can belong to a node that has replaced this one.
 void Versions::hear(const ReplicationId& id) {
-  Generation& highest = shared_.highest_generation;
+  Generation& highest = edit<VersionFacts>({}).highest_generation;
   const auto heard = generation_of(id);
   if (heard && heard->epoch <= std::max<std::uint64_t>(self().config_epoch.value, highest.epoch))
     highest = std::max(highest, *heard);
 }
 
 void Versions::on_new_shard() {
-  shared_.highest_generation = {};
+  edit<VersionFacts>({}).highest_generation = {};
   chosen_term_ = 0;
   grant_generation({});
 }
@@ -70,7 +70,8 @@ void Versions::update(RecoveryProgress progress, MonoTime now) {
   if (data_.stamp.id != seen_id_) {
     if (const auto held = generation_of(data_.stamp.id)) {
       seen_id_ = data_.stamp.id;
-      shared_.highest_generation = std::max(shared_.highest_generation, held->first_of_series());
+      edit<VersionFacts>({}).highest_generation =
+          std::max(shared_.highest_generation, held->first_of_series());
     }
   }
   if (!self().is_primary()) return withdraw_grant();
@@ -98,7 +99,7 @@ void Versions::update(RecoveryProgress progress, MonoTime now) {
 }
 
 void Versions::update_asynchronous(MonoTime now) {
-  Generation& highest = shared_.highest_generation;
+  Generation& highest = edit<VersionFacts>({}).highest_generation;
   if (!chosen_ || highest.first_of_series() > *chosen_) {
     if (const insync::Record* last = uses_.records.newest())
       highest = std::max(highest, generation_of_record(last->id));

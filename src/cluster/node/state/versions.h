@@ -23,7 +23,7 @@ class Versions final : public Part {
   struct Uses {
     const ShardRecords& records;
   };
-  Versions(Knowledge& shared, const Uses& uses);
+  Versions(SharedState& shared, const Uses& uses);
 
   // Returns the generation in `id`, or nullopt if `id` is not a version of this shard's data.
   [[nodiscard]] std::optional<Generation> generation_of(const ReplicationId& id) const;
@@ -34,6 +34,7 @@ class Versions final : public Part {
 
   // Records the replication ID of another node of this shard, so that this node's generation exceeds it.
   void hear(const ReplicationId& id);
+  void restore(Generation highest) { edit<VersionFacts>({}).highest_generation = highest; }
   // Gives the first generation to a new or reset node. Its shard ID is new, so nothing needs to be saved.
   void on_new_shard();
   // Keeps a planned primary from starting to serve until nodes.conf has its slots. After a crash it would

@@ -14,7 +14,7 @@ class VoteRelease final : public Part {
     const ShardRecords& records;
     const PeerReports& reports;
   };
-  VoteRelease(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  VoteRelease(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void on_tick();
   // Returns the reachable members of the shards that still list this node, and can be expected to change

@@ -32,7 +32,7 @@ class Candidates final : public Part {
     const OwnSeal& seal;
     const Versions& versions;
   };
-  Candidates(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Candidates(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   struct Candidate {
     insync::Member member;

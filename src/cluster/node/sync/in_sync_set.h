@@ -40,7 +40,7 @@ class InSyncSet final : public Part {
   // Why a replica is, or should be, outside the in-sync set. The more serious problems come first.
   enum class Problem : std::uint8_t { kNone, kForgotten, kRestarted, kDown, kDisconnected, kLagging, kSlow };
 
-  InSyncSet(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  InSyncSet(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Proposes any change that the in-sync set needs. Called after each input to the cluster state machine.
   void update(Now now);

@@ -19,7 +19,7 @@ class LeaseGrants final : public Part {
     const RecordVotes& record_votes;
     PeerReports& reports;
   };
-  LeaseGrants(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  LeaseGrants(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Prepares the answer to a new request. Call it after SyncMessages::on_heartbeat, and before the PONG is
   // sent.

@@ -26,7 +26,7 @@ class PathCheck final : public Part {
     NodeId node;
     bool is_due = false;  // The primary would remove it now.
   };
-  PathCheck(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  PathCheck(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Starts, repeats or ends the check. Called after each input.
   void update(const std::optional<Suspect>& suspect, Now now);

@@ -20,7 +20,7 @@ class PathProbes final : public Part {
     Proposals& proposals;
     PeerReports& reports;
   };
-  PathProbes(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  PathProbes(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Starts a probe if the heartbeat has a new request. It replaces the sender's previous one.
   void on_heartbeat(const Arrival& arrival);

@@ -16,7 +16,7 @@ class PortCheck final : public Part {
     const ShardRecords& records;
     PeerReports& reports;
   };
-  PortCheck(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  PortCheck(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Called after each input. `has_lost_members` means that this primary hears no member on its replication
   // links.

@@ -21,7 +21,7 @@ class Proposals final : public Part {
     PeerReports& reports;
     const VoteRelease& vote_release;
   };
-  Proposals(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Proposals(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Returns whether a proposal can start: none is running, and the delay after a failed one has passed.
   [[nodiscard]] bool is_ready(MonoTime now) const { return !proposer_ && now >= retry_at_; }

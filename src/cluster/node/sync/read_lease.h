@@ -23,7 +23,7 @@ class ReadLease final : public Part {
     const RecordVotes& record_votes;
     PeerReports& reports;
   };
-  ReadLease(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  ReadLease(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Records the sender's answer. Call it after SyncMessages::on_heartbeat.
   void on_heartbeat(const Arrival& arrival);

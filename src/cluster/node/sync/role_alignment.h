@@ -24,7 +24,7 @@ class RoleAlignment final : public Part {
     ShardRecords& records;
     Roles& roles;
   };
-  RoleAlignment(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  RoleAlignment(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Called after each input.
   void update(Now now);

@@ -26,7 +26,7 @@ class SicknessWatch final : public Part {
     const ShardRecords& records;
     PeerReports& reports;
   };
-  SicknessWatch(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  SicknessWatch(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void on_tick(Now now);
   // Reads the anonymous report of a node that cannot save. Returns false for such a packet, which has no

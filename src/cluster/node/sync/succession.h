@@ -31,7 +31,7 @@ class Succession final : public Part {
     const OwnSeal& seal;
     const SicknessWatch& sickness_watch;
   };
-  Succession(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  Succession(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   // Starts or withdraws this node's proposal to become the primary. Called after each input to the cluster
   // state machine.

@@ -30,7 +30,7 @@ class SyncReport final : public Part {
     const VoteRelease& vote_release;
     const PathCheck& path_check;
   };
-  SyncReport(Knowledge& shared, const Uses& uses) : Part(shared), uses_(uses) {}
+  SyncReport(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   [[nodiscard]] SyncInfo info() const;
   [[nodiscard]] QuorumInfo quorum_info() const;

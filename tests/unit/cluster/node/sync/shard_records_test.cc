@@ -25,7 +25,7 @@ class ShardRecordsTest : public testing::Test, public SlotKeys {
     records.begin_series(true);
   }
 
-  Knowledge knowledge{{}, Random(1), *this, one_primary()};
+  SharedState knowledge{{}, Random(1), *this, one_primary()};
   PeerReports reports{knowledge};
   DataOrigin origin{knowledge};
   ShardRecords records{knowledge, {origin, reports}};
