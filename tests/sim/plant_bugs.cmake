@@ -982,4 +982,18 @@ plant(cluster/node/restart_guard/failover_offers.cc
   [=[const bool is_behind =]=]
   [=[const bool is_behind = !sim::has_sick_bug("end_restore_early") &&]=])
 
+plant(replication/dataset_history.cc
+  [[  remember(DatasetPosition::of(loaded,]]
+  [[  if (!sim::has_history_bug("forget_loaded_position")) remember(DatasetPosition::of(loaded,]])
+plant(replication/dataset_history.cc
+  [[    unsealed_origin_ = end;]]
+  [[    if (!sim::has_history_bug("forget_unsealed_origin")) unsealed_origin_ = end;]])
+plant(replication/dataset_history.cc
+  [[  ids_.on_continued(]]
+  [[  if (sim::has_history_bug("count_messages_as_writes")) remembered_.reset();
+  ids_.on_continued(]])
+plant(replication/dataset_history.cc
+  [[!is_in_cluster && sent.former &&]]
+  [[!sim::has_history_bug("ignore_restart_of_primary") && !is_in_cluster && sent.former &&]])
+
 write_planted()

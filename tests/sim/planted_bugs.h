@@ -230,6 +230,8 @@ struct PlantedBugs {
   std::string_view sick_bug;
   // The name of a bug in the replacement of a cache's nodes.
   std::string_view cache_bug;
+  // The name of a bug in DatasetHistory.
+  std::string_view history_bug;
 };
 
 inline PlantedBugs planted;
@@ -237,6 +239,7 @@ inline PlantedBugs planted;
 [[nodiscard]] inline bool has_exchange_bug(std::string_view name) { return planted.exchange_bug == name; }
 [[nodiscard]] inline bool has_sick_bug(std::string_view name) { return planted.sick_bug == name; }
 [[nodiscard]] inline bool has_cache_bug(std::string_view name) { return planted.cache_bug == name; }
+[[nodiscard]] inline bool has_history_bug(std::string_view name) { return planted.history_bug == name; }
 // While `claim_before_saving` shows its claim.
 inline bool waits_for_nothing = false;
 

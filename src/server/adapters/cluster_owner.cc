@@ -103,8 +103,9 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
                      .has_functions = !node_->keyspace.libraries().all().empty(),
                      .is_loading = node_->loading.is_loading(),
                      .has_diverged = node_->replication.has_diverged(),
-                     .replication_id = node_->replication.history().id};
-    if (const auto& former = node_->replication.history().former) facts.former_replication_id = former->id;
+                     .replication_id = node_->replication.dataset().history().id};
+    if (const auto& former = node_->replication.dataset().history().former)
+      facts.former_replication_id = former->id;
     facts.stamp = stamp;
     facts.is_placed_file = node_->loaded_files.is_placed() && !node_->loaded_files.has_changed();
     facts.has_outdated_file = node_->sync_file.has_outdated_data();
@@ -123,7 +124,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
     facts.stops_with_data =
         facts.is_stopping && node_->replica_wait.may_keep_role(node_->stopping.ending.request());
     facts.would_not_restart = !node_->restart_check.would_restart();
-    facts.uses_granted_id = node_->replication.uses_granted_id();
+    facts.uses_granted_id = node_->replication.dataset().ids().uses_granted_id();
     facts.has_client_writes = node_->replication.stream().has_client_writes();
     // A replica can have data but no replication offset: during loading, or if its RDB file had no offset.
     // Report kUnknownOffset in that case. Otherwise a primary that has lost its data would consider this
@@ -138,7 +139,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
 
   [[nodiscard]] bool continues_from(const DataPosition& place) const override {
     return node_->replication.last_write() > place.offset &&
-           node_->replication.history().includes(place.history, place.offset);
+           node_->replication.dataset().history().includes(place.history, place.offset);
   }
 
   void on_slots_taken(const std::vector<Slot>& slots) override { node_->loaded_keys.on_slots_taken(slots); }
@@ -185,7 +186,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
 
  private:
   [[nodiscard]] DataStamp current_stamp() const {
-    return node_->loading.shuts_gate() ? node_->loader.header_stamp() : node_->replication.stamp();
+    return node_->loading.shuts_gate() ? node_->loader.header_stamp() : node_->replication.dataset().stamp();
   }
 
   // The pending request that asks a replica to take over because this node has lost its data.

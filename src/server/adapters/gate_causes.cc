@@ -19,9 +19,9 @@ void Components::refresh_gates() {
   // commands being replayed ran while the keys were still alive. A restarted cluster primary expires nothing
   // until its recovery ends. Neither does a stopping primary that has handed over, because its replication
   // stream would then diverge from the new primary's.
-  keyspace.context().rules.delete_expired = !role.is_replica() && replication.may_expire_keys() &&
-                                            !stopping.handed_over && !gates.holds(GateCause::kLoading) &&
-                                            !gates.shuts(gate::kPauseAll | gate::kPauseWrite);
+  keyspace.context().rules.delete_expired =
+      !role.is_replica() && replication.dataset().ids().may_expire_keys() && !stopping.handed_over &&
+      !gates.holds(GateCause::kLoading) && !gates.shuts(gate::kPauseAll | gate::kPauseWrite);
   expiry.on_replica().set_role(role.is_replica(), !config->replica_read_only);
   log.set_role(role.letter());
   (void)tuning.apply_oom_score();

@@ -112,7 +112,8 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
   }
 
   [[nodiscard]] ReplOffset seal_limit(const SyncToken& token) const override {
-    return node_->role.cluster().node().sync.seal().limit(token.replica, node_->replication.stamp().id);
+    return node_->role.cluster().node().sync.seal().limit(token.replica,
+                                                          node_->replication.dataset().stamp().id);
   }
 
   [[nodiscard]] bool holds_stream(const SyncToken& token) const override {

@@ -65,7 +65,7 @@ bool DiscardedData::may_use_disk() const {
 }
 
 bool DiscardedData::keeps_copy_if_demoted() const {
-  return !parts_.role.is_in_cluster() && parts_.replication.loaded_position() && may_use_disk();
+  return !parts_.role.is_in_cluster() && parts_.replication.dataset().loaded_position() && may_use_disk();
 }
 
 bool DiscardedData::is_all_in_rdb() const {
@@ -79,7 +79,7 @@ bool DiscardedData::is_all_in_rdb() const {
 bool DiscardedData::is_outdated_cache() const { return parts_.sync_file.has_outdated_data(); }
 
 OutgoingData DiscardedData::describe_own_data() const {
-  OutgoingData own{.position = parts_.replication.outgoing_position(),
+  OutgoingData own{.position = parts_.replication.dataset().outgoing_position(),
                    .keys = parts_.keyspace.total_keys(),
                    .is_placed_file = parts_.loaded_files.is_placed(),
                    .is_from_stopped_primary = parts_.loaded_files.is_from_stopped_primary(),
@@ -168,8 +168,8 @@ void DiscardedData::before_new_data(DataReplacement by) {
 
 // A partial resync discards no write, but it undoes a restore by replaying the writes since the backup.
 void DiscardedData::before_partial_resync() {
-  if (auto plan = make_plan(
-          {.position = parts_.replication.outgoing_position(), .keys = parts_.keyspace.total_keys()})) {
+  if (auto plan = make_plan({.position = parts_.replication.dataset().outgoing_position(),
+                             .keys = parts_.keyspace.total_keys()})) {
     // The AOF cannot be linked, because the stream will be appended to it.
     set_outcome_of_copy(plan->loss, copy_as_rdb(*plan, ""));
     announce(*plan);

@@ -78,7 +78,7 @@ std::string LoadedFiles::ancestry_path() const {
 
 // The record lists each earlier ID with its end, and then the present ID.
 void LoadedFiles::record_ancestry() {
-  const History& history = parts_.replication.history();
+  const History& history = parts_.replication.dataset().history();
   if (!parts_.settings.appendonly || history.ancestry.empty() ||
       std::exchange(recorded_id_, history.id) == history.id)
     return;
@@ -113,7 +113,8 @@ void LoadedFiles::on_aof_loaded(bool was_edited) {
 void LoadedFiles::on_loaded() {
   changes_at_load_ = parts_.keyspace.context().unsaved.total();
   // Redis and Skein before 0.2.0 leave no trace of their own files, which have no version.
-  if (is_in_new_directory_ && !VersionedId::decode(parts_.replication.stamp().id)) is_placed_ = false;
+  if (is_in_new_directory_ && !VersionedId::decode(parts_.replication.dataset().stamp().id))
+    is_placed_ = false;
   is_from_stopped_primary_ = needs_records() && FilesState::read(state_path()).was_primary;
   is_from_replica_start_ =
       (parts_.role.is_replica() || !parts_.settings.replicaof.host.empty()) && !is_from_stopped_primary_;

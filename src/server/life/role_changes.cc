@@ -38,13 +38,13 @@ void RoleChanges::begin() {
 // than its replicas. The guard keeps the replicas from resyncing from such a primary and losing their data.
 void RoleChanges::guard_against_data_loss() {
   if (!parts_.role.is_in_cluster()) return;
-  const auto& loaded = parts_.replication.loaded_position();
+  const auto& loaded = parts_.replication.dataset().loaded_position();
   parts_.role.cluster().node().on_data(parts_.role.cluster().data_facts(), read_clocks());
   if (parts_.keyspace.total_keys() == 0 && !(loaded && VersionedId::decode(loaded->id))) {
     parts_.role.cluster().node().recovery.hold_back_without_data(read_clocks());
   } else {
     // A file without an offset, such as a standalone server's dump, counts as the start of a new stream.
-    const auto end = loaded.value_or(History::Former{parts_.replication.history().id, {}});
+    const auto end = loaded.value_or(History::Former{parts_.replication.dataset().history().id, {}});
     parts_.role.cluster().node().recovery.compare_data({end.id, end.until}, read_clocks());
   }
   // A primary that need not wait for other nodes has chosen its generation. Save it before the first client

@@ -31,7 +31,7 @@ bool SealKeeper::is_in_use() const {
 std::string SealKeeper::path() const { return parts_.role.cluster().config_path() + ".seal"; }
 
 DataStamp SealKeeper::data_position() const {
-  return parts_.loading.is_loading() ? DataStamp{} : parts_.replication.stamp();
+  return parts_.loading.is_loading() ? DataStamp{} : parts_.replication.dataset().stamp();
 }
 
 JobThread& SealKeeper::thread() {

@@ -17,16 +17,16 @@ namespace skein {
 
 namespace {
 
-// Returns the stream that a file's data has left last, if both belong to one synchronous series. Such a shard
-// always has a backlog, so the offsets show whether the data has had writes since.
-std::vector<DatasetPosition::Ancestor> synchronous_origin(const RdbFacts& facts) {
-  if (!facts.replication || facts.ancestry.empty()) return {};
-  const auto own = VersionedId::decode(facts.replication->id);
-  const auto previous = VersionedId::decode(facts.ancestry.back().id);
-  if (!own || !previous || !own->generation.is_synchronous() ||
-      own->generation.first_of_series() != previous->generation.first_of_series())
-    return {};
-  return {facts.ancestry.back()};
+// Returns the metadata of a file or full sync whose data ends at `offset` of the stream `id`.
+StoredPosition stored_position(const ReplicationId& id, ReplOffset offset, const RdbFacts& facts) {
+  StoredPosition stored{.id = id,
+                        .offset = offset,
+                        .is_exact = facts.replication.has_value(),
+                        .last_write = facts.last_write,
+                        .ancestry = facts.ancestry};
+  if (facts.replication && !facts.replication->former_id.is_none())
+    stored.former = {facts.replication->former_id, facts.replication->former_until};
+  return stored;
 }
 
 }  // namespace
@@ -37,6 +37,11 @@ Replication::Replication(Parts parts, ReplicationOwner& owner)
       random_(Random::from_system()),
       history_(History::begin(random_)),
       log_(parts.config->repl_backlog_size),
+      dataset_({.history = history_,
+                .log = log_,
+                .random = random_,
+                .count_changes = [this] { return parts_.keyspace.context().unsaved.total(); },
+                .has_diverged = [this] { return link_->has_diverged() && !link_->token().empty(); }}),
       feed_(log_),
       replicas_({.loop = parts.loop,
                  .config = parts.config,
@@ -79,10 +84,9 @@ void Replication::on_replicas_changed() {
 
 void Replication::on_continued(const link_effect::Continue& resync) {
   owner_.before_partial_resync();
-  remembered_ = RememberedPosition{outgoing_position(), parts_.keyspace.context().unsaved.total(), true};
   const ReplicationId id = resync.id.value_or(history_.id);
   const bool is_renamed = id != history_.id;
-  ids_.on_continued(id, resync.begins_at, log_.end(), resync.previous_id);
+  dataset_.on_continued(id, resync.begins_at, resync.previous_id);
   if (!is_renamed) return;
   // Only replicas that ask again learn the new name.
   replicas_.disconnect_all("the replication ID changed");
@@ -94,80 +98,22 @@ void Replication::start() {
 }
 
 void Replication::on_loaded(const RdbFacts& facts, bool as_replica) {
-  if (const auto& end = facts.position(); end && !as_replica) loaded_position_ = {end->id, end->offset};
-  if (const auto& position = facts.position(); position && is_in_cluster()) {
-    log_.restart(position->offset);
-    ids_.on_loaded(position->id, position->offset, facts.replication.has_value());
-    refresh_feed();
-  } else if (position && !facts.replication) {
-    // The replication ID stays new, but Sentinels can still compare this data with that of other servers.
-    log_.restart(position->offset);
-    unsealed_origin_ = {position->id, position->offset};
-  }
-  if (const auto& end = facts.position()) {
-    adopt_ancestry(facts);
-    if (!is_in_cluster() && !(as_replica && facts.replication)) history_.add_ancestor({end->id, end->offset});
-    const ReplOffset last = facts.replication ? facts.last_write.value_or(end->offset) : end->offset;
-    remember_position(DatasetPosition::of(DataStamp{end->id, end->offset, last}, synchronous_origin(facts)));
-  }
-  if (!facts.replication) return;
-  const auto& stood = *facts.replication;
-  loaded_stamp_ = {stood.id, stood.offset, facts.last_write.value_or(stood.offset)};
-  log_.restart(stood.offset);
-  log_.open();
+  const RdbFacts::Replication& end = *facts.position();
+  log_.restart(end.offset);
+  dataset_.on_loaded(stored_position(end.id, end.offset, facts), {as_replica, is_in_cluster()});
+  if (facts.replication) log_.open();
   // A recovery can demote a group's primary, which then continues the stream without a SELECT.
-  if (as_replica || parts_.config->has_group_name()) {
-    link_->select_db(stood.selected_db);
-    resumed_db_ = stood.selected_db;
-  }
-  if (as_replica) {
-    history_.id = stood.id;
-  } else if (!is_in_cluster()) {
-    // This node's writes from here on are a history of their own: others may have seen more of the old one
-    // than was saved. A replica that saw no more may go on.
-    history_.former = History::Former{stood.id, stood.offset};
+  if (facts.replication && (as_replica || parts_.config->has_group_name())) {
+    link_->select_db(end.selected_db);
+    resumed_db_ = end.selected_db;
   }
   refresh_feed();
 }
 
-void Replication::adopt_ancestry(const RdbFacts& facts) {
-  has_history_ = true;
-  for (const DatasetPosition::Ancestor& ancestor : facts.ancestry) history_.add_ancestor(ancestor);
-}
-
-void Replication::remember_position(DatasetPosition position) {
-  remembered_ = RememberedPosition{std::move(position), parts_.keyspace.context().unsaved.total()};
-}
-
-bool Replication::is_as_remembered() const {
-  return remembered_ && remembered_->changes == parts_.keyspace.context().unsaved.total();
-}
-
-DataStamp Replication::without_messages(DataStamp position) const {
-  position = without_loaded_pings(position);
-  if (is_as_remembered() && !remembered_->position.id.is_none())
-    position.last_write = std::min(position.last_write, remembered_->position.last_write);
-  return position;
-}
-
-DatasetPosition Replication::outgoing_position() {
-  if (is_as_remembered() && !remembered_->has_synced) return remembered_->position;
-  ids_.update(log_.end());
-  const DataStamp position = without_messages(ids_.stamp(log_.end(), log_.last_write()));
-  return has_history_ || VersionedId::decode(position.id) ? history_.position_at(position)
-                                                          : DatasetPosition{};
-}
-
-void Replication::on_sync_accepted() {
-  has_history_ = true;
-  if (remembered_) remembered_->has_synced = true;
-  ids_.release();
-}
-
 void Replication::follow_id_grant() {
   if (follows_primary() || parts_.turn.is_held() || !is_in_cluster()) return;
-  const bool is_renamed = ids_.follow_grant(owner_.id_grant(), log_.end());
-  const std::pair hold(ids_.is_holding(), ids_.may_expire_keys());
+  const bool is_renamed = dataset_.ids().follow_grant(owner_.id_grant(), log_.end());
+  const std::pair hold(dataset_.ids().is_holding(), dataset_.ids().may_expire_keys());
   if (std::exchange(applied_hold_, hold) == hold && !is_renamed) return;
   // No replica can continue from an earlier ID without a backlog.
   if (!log_.is_open()) history_.forget_former_ids();
@@ -211,14 +157,14 @@ void Replication::leave_cluster(const PrimaryAddress& primary) {
   } else {
     (void)follow(primary.host, primary.port);
   }
-  ids_.on_standalone(log_.end());
-  applied_hold_ = {ids_.is_holding(), ids_.may_expire_keys()};
+  dataset_.ids().on_standalone(log_.end());
+  applied_hold_ = {dataset_.ids().is_holding(), dataset_.ids().may_expire_keys()};
   on_replicas_changed();
 }
 
 bool Replication::tells_effects() const {
   return !follows_primary() &&
-         (ids_.needs_offsets() || log_.is_open() || log_.readers() != 0 || feed_.has_tap());
+         (dataset_.ids().needs_offsets() || log_.is_open() || log_.readers() != 0 || feed_.has_tap());
 }
 
 // Effects are told only where somebody may read them.
@@ -252,8 +198,7 @@ void Replication::on_stream_left() {
 
 void Replication::on_history_lost() {
   replicas_.disconnect_all("the replication history was discarded");
-  remember_position(outgoing_position());
-  ids_.on_replaced(make_unversioned_id(random_));
+  dataset_.on_history_lost();
   refresh_feed();
 }
 
@@ -266,7 +211,7 @@ void Replication::on_stale_reload() {
 }
 
 std::optional<SavedBacklog> Replication::backlog_to_save() {
-  if (!is_synchronous() || file_id(log_.end()) != history_.id) return std::nullopt;
+  if (!is_synchronous() || dataset_.file_id(log_.end()) != history_.id) return std::nullopt;
   return copy_backlog(history_, log_);
 }
 
@@ -278,13 +223,13 @@ bool Replication::restore(const SavedBacklog& saved) {
   return true;
 }
 
-void Replication::on_backlog_freed() { ids_.advance(log_.end()); }
+void Replication::on_backlog_freed() { dataset_.ids().advance(log_.end()); }
 
 void Replication::on_backlog_created() {
-  if (is_in_cluster()) ids_.advance(log_.end());
+  if (is_in_cluster()) dataset_.ids().advance(log_.end());
 }
 
-void Replication::change_id() { ids_.randomize(log_.end()); }
+void Replication::change_id() { dataset_.ids().randomize(log_.end()); }
 
 bool Replication::follow(std::string_view host, std::uint16_t port) {
   discards_after_loading_ = false;
@@ -294,7 +239,7 @@ bool Replication::follow(std::string_view host, std::uint16_t port) {
     return false;
   }
   const bool was_primary = !follows_primary();
-  ids_.on_following(log_.end());
+  dataset_.ids().on_following(log_.end());
   // A replica keeps a backlog too: it may be promoted, and others may follow it.
   log_.open();
   if (was_primary) {
@@ -322,8 +267,8 @@ void Replication::stop_following() {
   owner_.on_following({});
   const ReplicationId previous = history_.id;
   if (is_in_cluster()) {
-    (void)ids_.follow_grant(owner_.id_grant(), log_.end());
-    applied_hold_ = {ids_.is_holding(), ids_.may_expire_keys()};
+    (void)dataset_.ids().follow_grant(owner_.id_grant(), log_.end());
+    applied_hold_ = {dataset_.ids().is_holding(), dataset_.ids().may_expire_keys()};
   } else {
     history_.branch(random_, log_.end());
   }
@@ -348,16 +293,7 @@ void Replication::stop_following() {
 void Replication::on_new_data(const ReplicationId& id, ReplOffset offset, const RdbFacts& facts) {
   replicas_.disconnect_all("a full sync replaced this node's dataset");
   owner_.on_stream_restarts();
-  ids_.on_replaced(id);
-  adopt_ancestry(facts);
-  remembered_.reset();
-  // A primary that has had no write since its restart has sent a prefix of its previous stream.
-  if (const auto& sent = facts.replication; sent && !is_in_cluster() && !sent->former_id.is_none() &&
-                                            facts.last_write && *facts.last_write <= sent->former_until) {
-    remember_position(DatasetPosition::of(DataStamp{id, offset, *facts.last_write},
-                                          {{sent->former_id, sent->former_until}}));
-  }
-  unsealed_origin_.reset();
+  dataset_.on_replaced(stored_position(id, offset, facts), is_in_cluster());
   primary_oldest_peer_ = PeerAge::kCurrent;
   log_.restart(offset);
   log_.open();
@@ -402,7 +338,7 @@ void Replication::on_acknowledged(Session& session, ReplOffset offset, std::opti
 }
 
 ReplOffset Replication::ask_for_last_acknowledgements() {
-  if (follows_primary() || ids_.is_holding()) return log_.end();
+  if (follows_primary() || dataset_.ids().is_holding()) return log_.end();
   tell_owed_removals();
   const ReplOffset last = log_.end();
   feed_.ask_acknowledgements();
@@ -529,43 +465,21 @@ std::optional<std::size_t> Replication::replicas_in_sync(Now now) const {
   return replicas_.good_count(now);
 }
 
-ReplicationId Replication::file_id(ReplOffset offset) {
-  ids_.update(log_.end());
-  return has_lost_version() ? diverged_id_ : ids_.file_id(offset);
-}
-
-DataStamp Replication::stamp() {
-  ids_.update(log_.end());
-  DataStamp position = ids_.stamp(log_.end(), log_.last_write());
-  if (has_lost_version()) position.id = diverged_id_;
-  return position;
-}
-
-DataStamp Replication::without_loaded_pings(DataStamp position) const {
-  if (position.id == loaded_stamp_.id && position.last_write == loaded_stamp_.offset)
-    position.last_write = std::min(position.last_write, loaded_stamp_.last_write);
-  return position;
-}
-
 void Replication::describe_snapshot(RdbFacts& facts) {
-  RdbFacts::Replication position{file_id(log_.end()), log_.end(), std::max(selected_db(), 0)};
-  // A restarted primary can be demoted between a sync request and its snapshot.
-  if ((!follows_primary() || is_as_remembered()) && history_.former) {
-    position.former_id = history_.former->id;
-    position.former_until = history_.former->until;
-  }
-  if (log_.is_open()) {
-    facts.replication = position;
-    facts.last_write = without_messages({position.id, position.offset, log_.last_write()}).last_write;
-  } else if (is_in_cluster()) {
-    facts.unsealed_end = position;
-  }
-  if (facts.position()) facts.ancestry = history_.ancestry;
+  StoredPosition stored = dataset_.describe_snapshot(follows_primary());
+  // Without a backlog, the offset ignores writes. Only a cluster's replication IDs make up for that.
+  if (!stored.is_exact && !is_in_cluster()) return;
+  const History::Former former = stored.former.value_or(History::Former{});
+  (stored.is_exact ? facts.replication : facts.unsealed_end) = {stored.id, stored.offset,
+                                                                std::max(selected_db(), 0), former.id,
+                                                                former.until};
+  if (stored.is_exact) facts.last_write = stored.last_write;
+  facts.ancestry = std::move(stored.ancestry);
 }
 
 ReplicationFacts Replication::replication_facts() {
   const Now now = parts_.facts.now;
-  ids_.update(log_.end());
+  const DatasetHistory::Info info = dataset_.info();
   ReplicationFacts facts;
   facts.id = history_.id;
   if (history_.former) {
@@ -573,10 +487,10 @@ ReplicationFacts Replication::replication_facts() {
     facts.former_until = history_.former->until.value + 1;
   }
   facts.offset = log_.end();
-  facts.last_write = without_loaded_pings({history_.id, log_.end(), log_.last_write()}).last_write;
-  if (unsealed_origin_) {
-    facts.origin_id = unsealed_origin_->id;
-    facts.origin_offset = unsealed_origin_->until;
+  facts.last_write = info.last_write;
+  if (info.origin) {
+    facts.origin_id = info.origin->id;
+    facts.origin_offset = info.origin->until;
   }
   facts.backlog_active = log_.is_open();
   facts.backlog_size = parts_.config->repl_backlog_size;

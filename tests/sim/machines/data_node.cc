@@ -37,7 +37,8 @@ void DataNode::start(Dataset saved, const ReplicationSettings& settings) {
   loaded_slots_.clear();
   for (const auto& [slot, keys] : data_.slots()) loaded_slots_.insert(slot);
   Owner& owner = *this;
-  replication_.emplace(owner, data_, random_, settings, host_.ip(), host_.settings().port);
+  replication_.emplace(owner, data_, random_, settings, host_.ip(), host_.settings().port,
+                       ReplicationNode::Start{.role = {.is_in_cluster = true}});
 }
 
 // A group does not count its keys by slot.

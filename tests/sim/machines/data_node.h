@@ -72,7 +72,7 @@ class DataNode final : public Peer, public SlotKeys, private ReplicationNode::Ow
   // Sends CLUSTER FAILOVER to a replica, as a client would.
   void request_failover(const std::string& ip, std::uint16_t port, bool is_forced);
   [[nodiscard]] DataStatus facts() const;
-  [[nodiscard]] DataStamp stamp() const { return replication_->stamp(); }
+  [[nodiscard]] DataStamp stamp() const { return replication_->dataset().stamp(); }
 
   // What clients and operators ask for.
   void write(WriteRequest request);

@@ -29,7 +29,7 @@ DataStatus DataNode::facts() const {
   const MonoTime time = now();
   facts.is_replicating = is_replica();
   facts.is_stopping = host_.is_shutting_down();
-  facts.uses_granted_id = replication_->ids().uses_granted_id();
+  facts.uses_granted_id = replication_->dataset().ids().uses_granted_id();
   facts.has_client_writes = replication_->log().has_client_writes();
   if (facts.is_replicating) {
     facts.primary_silence = replication_->primary_silence();

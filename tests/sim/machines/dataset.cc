@@ -20,6 +20,7 @@ KeyValue Dataset::value(Slot slot, KeyNumber key) const {
 
 void Dataset::put(const Change& change) {
   if (change.slot == kMarksSlot) return;
+  ++changes_;
   if (change.value != 0) {
     total_ += slots_[change.slot].insert_or_assign(change.key, change.value).second ? 1 : 0;
     return;

@@ -6,7 +6,7 @@
 
 #include <skein/base/data_version.h>
 #include <skein/base/ids.h>
-#include <skein/replication/history.h>
+#include <skein/replication/dataset_history.h>
 
 #include <cstdint>
 #include <map>
@@ -35,6 +35,8 @@ class Dataset {
   [[nodiscard]] const Keys& keys(Slot slot) const;
   [[nodiscard]] KeyValue value(Slot slot, KeyNumber key) const;
   [[nodiscard]] std::uint64_t total_keys() const { return total_; }
+  // Returns how often put() has written a key.
+  [[nodiscard]] std::uint64_t changes() const { return changes_; }
   [[nodiscard]] const std::map<Slot, Keys>& slots() const { return slots_; }
 
   // Changes a key, but not the position.
@@ -57,7 +59,7 @@ class Dataset {
   [[nodiscard]] bool is_at_position_of(const Dataset& other) const {
     return offset() == other.offset() && stamp_.id == other.stamp_.id;
   }
-  // The replication IDs, which the product's IdKeeper changes.
+  // The replication IDs, which the product's DatasetHistory changes.
   [[nodiscard]] History& ids() { return history_; }
   [[nodiscard]] const History& ids() const { return history_; }
   // Whether this dataset has passed through that replication ID and offset.
@@ -66,6 +68,10 @@ class Dataset {
   // Returns what an RDB file holds: the keys, the position and the ancestry, but no ID for partial resyncs
   // from an earlier history.
   [[nodiscard]] Dataset to_file() const;
+  // Returns the metadata of this dataset, which must be a file or the payload of a full sync.
+  [[nodiscard]] StoredPosition stored_position(bool is_exact = true) const {
+    return {history_.id, stamp_.offset, is_exact, stamp_.last_write, history_.former, history_.ancestry};
+  }
   // Returns a file that has only the keys, like Redis's AOF.
   [[nodiscard]] Dataset without_position() const;
   [[nodiscard]] std::vector<Change> contents() const;
@@ -73,6 +79,7 @@ class Dataset {
  private:
   std::map<Slot, Keys> slots_;
   std::uint64_t total_ = 0;
+  std::uint64_t changes_ = 0;
   History history_;
   DataStamp stamp_;
   int database_ = -1;

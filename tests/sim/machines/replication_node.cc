@@ -1,45 +1,40 @@
-// Roles and replication IDs, which the server's Replication class manages.
+// Role changes, which the server's Replication class carries out.
 #include "replication_node.h"
-
-#include <skein/replication/startup_choice.h>
 
 #include <utility>
 
 namespace skein::sim {
 
 ReplicationNode::ReplicationNode(Owner& owner, Dataset& data, Random& random,
-                                 const ReplicationSettings& settings, std::string ip, std::uint16_t port)
+                                 const ReplicationSettings& settings, std::string ip, std::uint16_t port,
+                                 Start start)
     : owner_(owner),
       data_(data),
       random_(random),
       settings_(settings),
       value_(settings.value_size, 'x'),
       log_(settings.backlog),
-      ids_(data.ids(), random),
-      loaded_(data.history().is_none() ? DataStamp{} : data.stamp()),
+      dataset_({.history = data.ids(),
+                .log = log_,
+                .random = random,
+                .count_changes = [&data] { return data.changes(); }}),
       link_({.user = {},
              .password = {},
              .listening_port = port,
              .announced_ip = std::move(ip),
              .timeout = settings.timeout}) {
-  log_.restart(loaded_.offset);
+  const StoredPosition file = data.stored_position(start.is_exact);
+  const bool has_position = !file.id.is_none();
+  // A cluster node keeps the loaded ID. Drawing another one first would only consume random numbers.
+  if (!has_position || !start.role.is_in_cluster) data.ids() = History::begin(random_);
+  log_.restart(has_position ? file.offset : ReplOffset{});
   log_.open();
   encoder_.set_database(data.database());
-  const PositionUse use =
-      decide_position_use({.position = loaded_.id.is_none() ? PositionUse::kNone : PositionUse::kResume});
-  has_history_ = use != PositionUse::kNone;
-  auto ancestry = data.ids().ancestry;
-  has_history_ ? ids_.on_loaded(loaded_.id, loaded_.offset, use == PositionUse::kResume)
-               : ids_.on_replaced(make_unversioned_id(random_));
-  data.ids().ancestry = std::move(ancestry);
+  if (has_position) dataset_.on_loaded(file, start.role);
   update_position();
 }
 
-void ReplicationNode::update_position() {
-  // Only the file knows which of the bytes before the loaded offset were pings.
-  const ReplOffset last_write = log_.last_write() == loaded_.offset ? loaded_.last_write : log_.last_write();
-  data_.set_position({ids_.file_id(log_.end()), log_.end(), last_write}, encoder_.database());
-}
+void ReplicationNode::update_position() { data_.set_position(dataset_.file_stamp(), encoder_.database()); }
 
 void ReplicationNode::follow(const Source& source) {
   next_source_ = source;
@@ -50,7 +45,7 @@ void ReplicationNode::follow(const Source& source) {
   source_ = source;
   if (keeps_link) return;
   ++role_changes_;
-  ids_.on_following(log_.end());
+  dataset_.ids().on_following(log_.end());
   link_.set_token(source.token);
   handle(link_.follow(source.ip, owner_.now()));
   down_since_.reset();
@@ -82,19 +77,19 @@ void ReplicationNode::apply_deferred_role() {
 }
 
 void ReplicationNode::follow_id_grant(const std::optional<IdGrant>& grant) {
-  if (source_ || is_loading() || !ids_.follow_grant(grant, log_.end())) return;
+  if (source_ || is_loading() || !dataset_.ids().follow_grant(grant, log_.end())) return;
   update_position();
   drop_replicas();
 }
 
 void ReplicationNode::leave_cluster() {
   if (is_loading()) return;
-  ids_.on_standalone(log_.end());
+  dataset_.ids().on_standalone(log_.end());
   update_position();
 }
 
 std::optional<SavedBacklog> ReplicationNode::backlog_to_save() {
-  return ids_.file_id(log_.end()) == data_.ids().id ? copy_backlog(data_.ids(), log_) : std::nullopt;
+  return dataset_.file_id(log_.end()) == data_.ids().id ? copy_backlog(data_.ids(), log_) : std::nullopt;
 }
 
 void ReplicationNode::tick() {

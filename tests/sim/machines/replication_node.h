@@ -1,5 +1,5 @@
 // The replication of one simulated process, as a primary and as a replica. It speaks the real protocol, and
-// the product's PrimaryLinkMachine, ReplicationLog, EffectEncoder, IdKeeper, FullSyncPlan,
+// the product's PrimaryLinkMachine, ReplicationLog, EffectEncoder, DatasetHistory, FullSyncPlan,
 // decide_sync_admission and judge_sync make its decisions. It knows nothing of clusters or Sentinels.
 //
 // A full sync has the server's steps, and a fault can strike between any two: the primary's delay, the
@@ -8,9 +8,9 @@
 
 #include <skein/base/random.h>
 #include <skein/cluster/node/rules/replacement.h>
+#include <skein/replication/dataset_history.h>
 #include <skein/replication/effect_encoder.h>
 #include <skein/replication/full_sync_plan.h>
-#include <skein/replication/id_keeper.h>
 #include <skein/replication/log.h>
 #include <skein/replication/primary_link_machine.h>
 #include <skein/replication/saved_backlog.h>
@@ -115,10 +115,14 @@ class ReplicationNode {
     std::uint64_t wrong_databases = 0;  // Writes that arrived while another database was selected.
   };
 
+  struct Start {
+    DatasetHistory::Role role;
+    bool is_exact = true;  // See StoredPosition.
+  };
   // Starts a process that has loaded `data`, which the node keeps up to date from then on. If the data has no
   // replication ID, it gets a new one. A standalone server must call follow() or promote() next.
   ReplicationNode(Owner& owner, Dataset& data, Random& random, const ReplicationSettings& settings,
-                  std::string ip, std::uint16_t port);
+                  std::string ip, std::uint16_t port, Start start);
   ReplicationNode(const ReplicationNode&) = delete;
   ReplicationNode& operator=(const ReplicationNode&) = delete;
 
@@ -162,8 +166,8 @@ class ReplicationNode {
   [[nodiscard]] milliseconds primary_silence() const;
   [[nodiscard]] const std::map<ConnectionNumber, Replica>& replicas() const { return replicas_; }
   [[nodiscard]] const ReplicationLog& log() const { return log_; }
-  [[nodiscard]] const IdKeeper& ids() const { return ids_; }
-  [[nodiscard]] DataStamp stamp() const { return ids_.stamp(log_.end(), log_.last_write()); }
+  // It is not const, because reading a position can end a held ID.
+  [[nodiscard]] DatasetHistory& dataset() const { return dataset_; }
   // These are the arguments of decide_replacement() for a standalone server. Call them in before_flush().
   [[nodiscard]] OutgoingData outgoing_data() const;
   [[nodiscard]] IncomingData incoming_data() const;
@@ -236,9 +240,7 @@ class ReplicationNode {
   std::string value_;
   ReplicationLog log_;
   EffectEncoder encoder_{log_};  // On a replica, it only records the selected database.
-  IdKeeper ids_;
-  DataStamp loaded_;
-  bool has_history_ = false;  // The data was loaded with a position, or has been part of a sync.
+  mutable DatasetHistory dataset_;
   bool loads_file_ = false;
   Counters counters_;
 

@@ -44,7 +44,7 @@ void ReplicationNode::write(std::span<const Change> changes) {
 }
 
 void ReplicationNode::request_acks() {
-  if (!source_ && !ids_.is_holding()) propagate_bare({"REPLCONF", "GETACK", "*"});
+  if (!source_ && !dataset_.ids().is_holding()) propagate_bare({"REPLCONF", "GETACK", "*"});
 }
 
 void ReplicationNode::propagate_bare(std::initializer_list<std::string_view> words) {
@@ -54,7 +54,6 @@ void ReplicationNode::propagate_bare(std::initializer_list<std::string_view> wor
 
 // Follows every addition to the log.
 void ReplicationNode::feed_replicas() {
-  ids_.update(log_.end());
   update_position();
   for (auto& [connection, replica] : replicas_) {
     while (replica.stage == ReplicaStage::kOnline && replica.reader->behind() > 0) {
@@ -138,8 +137,7 @@ void ReplicationNode::on_psync(ConnectionNumber connection, std::string_view id,
     owner_.on_sync_request(replica_id, offset);
   if (const SyncAdmission verdict = admission_of(replica); verdict != SyncAdmission::kAdmit)
     return owner_.send(connection, fmt::format("-{}\r\n", describe_sync_refusal(verdict, replica.wanted)));
-  has_history_ = true;
-  ids_.release();
+  dataset_.on_sync_accepted();
   update_position();
   const History& history = data_.ids();
   const bool is_full = judge_sync(id, next_byte, history, log_) != SyncVerdict::kContinue;
@@ -184,7 +182,8 @@ void ReplicationNode::advance_snapshot() {
 }
 
 void ReplicationNode::start_snapshot(const FullSyncPlan::Start& start) {
-  const SyncPayload payload{data_.to_file(), owner_.sync_metadata()};
+  SyncPayload payload{data_.to_file(), owner_.sync_metadata()};
+  payload.data.ids().former = dataset_.describe_snapshot(is_replica()).former;
   if (!source_) encoder_.forget_database();
   const std::string bytes = encode_payload(payload);
   outgoing_ = {fmt::format("+FULLRESYNC {} {}\r\n", data_.history().view(), log_.end().value),

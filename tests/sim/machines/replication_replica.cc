@@ -62,7 +62,7 @@ void ReplicationNode::send_ack() {
 }
 
 void ReplicationNode::carry_out(const link_effect::Continue& effect) {
-  ids_.on_continued(effect.id.value_or(data_.history()), effect.begins_at, log_.end(), effect.previous_id);
+  dataset_.on_continued(effect.id.value_or(data_.history()), effect.begins_at, effect.previous_id);
   update_position();
   if (effect.id) drop_replicas();
   owner_.on_synced(Source(*source_), {effect.recovery_points}, false);
@@ -96,11 +96,7 @@ void ReplicationNode::advance_full_sync() {
 }
 
 OutgoingData ReplicationNode::outgoing_data() const {
-  DataStamp position = stamp();
-  position.last_write = std::min(position.last_write, data_.stamp().last_write);
-  const bool has_position = has_history_ || VersionedId::decode(position.id);
-  return {.position = has_position ? data_.ids().position_at(position) : DatasetPosition{},
-          .keys = data_.total_keys()};
+  return {.position = dataset_.outgoing_position(), .keys = data_.total_keys()};
 }
 
 IncomingData ReplicationNode::incoming_data() const {
@@ -116,11 +112,10 @@ void ReplicationNode::flush_old_data() {
   drop_replicas();
   data_ = incoming_->payload->data;
   encoder_.set_database(data_.database());
-  ids_.on_replaced(incoming_->id);
-  data_.ids().ancestry = incoming_->payload->data.ids().ancestry;
-  has_history_ = true;
+  StoredPosition sent = data_.stored_position();
+  sent.id = incoming_->id;
+  dataset_.on_replaced(sent, owner_.is_in_cluster());
   log_.restart(incoming_->offset);
-  loaded_ = {};
   update_position();
   incoming_->is_flushed = true;
   if (data_.total_keys() > 0) incoming_->next_step_at = owner_.now() + settings_.load_time;
@@ -181,7 +176,7 @@ void ReplicationNode::abandon_stream() {
 
 void ReplicationNode::forget_id() {
   drop_replicas();
-  ids_.on_replaced(make_unversioned_id(random_));
+  dataset_.on_history_lost();
   update_position();
 }
 

@@ -34,6 +34,7 @@ std::string encode_payload(const SyncPayload& payload) {
   std::string body;
   append_raw(body, data.stamp());
   append_raw(body, data.database());
+  append_raw(body, data.ids().former.value_or(History::Former{}));
   append_raw(body, data.ids().ancestry.size());
   for (const auto& [id, until, ended_by_promotion] : data.ids().ancestry) {
     append_raw(body, id);
@@ -57,6 +58,7 @@ std::optional<SyncPayload> decode_payload(std::string_view bytes) {
   const auto stamp = take_raw<DataStamp>(bytes);
   data.ids().id = stamp.id;
   data.set_position(stamp, take_raw<int>(bytes));
+  if (const auto former = take_raw<History::Former>(bytes); !former.id.is_none()) data.ids().former = former;
   for (auto count = take_raw<std::size_t>(bytes); count > 0; --count)
     data.ids().add_ancestor(
         {take_raw<ReplicationId>(bytes), take_raw<ReplOffset>(bytes), take_raw<bool>(bytes)});

@@ -221,7 +221,8 @@ class ReplicationWorld {
     settings.ping_period = 2s;
     settings.timeout = 5s;
     server.data = server.file;
-    server.node.emplace(server, server.data, random_, settings, "host", server.port);
+    server.node.emplace(server, server.data, random_, settings, "host", server.port,
+                        ReplicationNode::Start{.role = {.is_replica = as_replica && server.port != 0}});
     take_role(server, as_replica);
   }
 

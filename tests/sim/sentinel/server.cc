@@ -50,24 +50,19 @@ Server::File Server::make_file() const {
 }
 
 void Server::load(const File& file) {
-  origin_.reset();
   data_ = has_aof && is_redis ? file.data.without_position() : file.data;
-  if (!has_aof || data_.history().is_none()) return;
-  if (!file.is_sealed) {
-    origin_ = {data_.history(), file.aof_end};
-    data_.ids().rename(make_unversioned_id(world_.random()), file.aof_end);
-  }
-  data_.set_position({data_.history(), file.aof_end, data_.stamp().last_write}, data_.database());
+  if (has_aof && !data_.history().is_none())
+    data_.set_position({data_.history(), file.aof_end, data_.stamp().last_write}, data_.database());
 }
 
 void Server::start(Left left) {
   run_id = world_.random().hex(40);
   if (left != Left::kWhatWasSaved) saved_ = left == Left::kAll ? at_exit_ : File{};
   load(saved_);
-  has_history_ = !data_.history().is_none();
-  node_.emplace(static_cast<Owner&>(*this), data_, world_.random(), settings_, ip, kPort);
+  const ReplicationNode::Start start{.role = {.is_replica = !saved_primary_.empty()},
+                                     .is_exact = !has_aof || saved_.is_sealed};
+  node_.emplace(static_cast<Owner&>(*this), data_, world_.random(), settings_, ip, kPort, start);
   saved_primary_.empty() ? node_->promote() : node_->follow({saved_primary_, kPort});
-  if (origin_) data_.ids().forget_former_ids();
   has_loaded_keys_ = !is_empty();
   is_untouched_ = true;
   replica_start_ = data_.offset();
@@ -76,6 +71,7 @@ void Server::start(Left left) {
 
 void Server::end() {
   at_exit_ = make_file();
+  had_history_ = has_history();
   node_.reset();
   world_.links().on_killed(machine_);
   handover_.reset();
@@ -104,8 +100,6 @@ void Server::before_flush(const SyncPayload& incoming) {
                                     next.value({}, 0)));
   world_.losses().on_flush(machine_, next.value({}, 0), verdict);
   if (!is_empty() && next.total_keys() == 0) ++losses;
-  origin_.reset();
-  has_history_ = true;
   replica_start_ = next.offset();
   saved_ = {next.to_file(), next.offset()};
 }
@@ -153,16 +147,17 @@ std::string Server::dataset_info() const {
   if (is_untouched_) text += "rdb_changes_since_last_save:0\r\nrdb_saves:0\r\n";
   if (has_aof) text += fmt::format("aof_enabled:1\r\nrdb_last_load_keys_loaded:{:d}\r\n", has_loaded_keys_);
   if (is_redis) return text;
-  text += fmt::format("keeps_copy_if_demoted:1\r\ndataset_last_write_offset:{}\r\n",
-                      data_.stamp().last_write.value);
-  if (origin_)
-    text += fmt::format("dataset_origin_replid:{}\r\ndataset_origin_offset:{}\r\n", origin_->id.view(),
-                        origin_->until.value);
+  const auto [last_write, origin] = node_->dataset().info();
+  text += fmt::format("keeps_copy_if_demoted:1\r\ndataset_last_write_offset:{}\r\n", last_write.value);
+  if (origin)
+    text += fmt::format("dataset_origin_replid:{}\r\ndataset_origin_offset:{}\r\n", origin->id.view(),
+                        origin->until.value);
   return text;
 }
 
 std::string Server::describe() const {
-  const auto former = data_.ids().former.value_or(origin_.value_or(History::Former{}));
+  const auto origin = node_ ? node_->dataset().info().origin : std::nullopt;
+  const auto former = data_.ids().former.value_or(origin.value_or(History::Former{}));
   return fmt::format("{}{}{} HAS WRITE {} AT {:.4}:{} AFTER {:.4}:{}, PRIORITY {}, PRIMARY '{}'",
                      runs() ? "" : "STOPPED ", is_redis ? "REDIS" : "SKEIN", has_aof ? " WITH AOF" : "",
                      last_write(), data_.history().view(), data_.offset().value, former.id.view(),

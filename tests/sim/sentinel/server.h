@@ -52,7 +52,7 @@ class Server : private ReplicationNode::Owner {
   [[nodiscard]] bool is_empty() const { return last_write() == 0; }
   [[nodiscard]] std::string replication_id() const { return data_.history().str(); }
   // Returns false if the process has started without a replication ID, and has taken part in no sync.
-  [[nodiscard]] bool has_history() const { return has_history_; }
+  [[nodiscard]] bool has_history() const { return node_ ? node_->dataset().has_history() : had_history_; }
   [[nodiscard]] std::string describe() const;
 
   const std::string ip;
@@ -92,7 +92,6 @@ class Server : private ReplicationNode::Owner {
   [[nodiscard]] bool pauses_writes() const override;
   void on_sync_admitted(const ReplicationId& /*replica_id*/, bool /*is_full*/) override {
     replica_start_ = data_.offset();
-    has_history_ = true;
   }
   void before_flush(const SyncPayload& incoming) override;
   void on_applied(std::span<const Change> changes) override;
@@ -114,10 +113,9 @@ class Server : private ReplicationNode::Owner {
   File at_exit_;
   Dataset data_;
   std::optional<ReplicationNode> node_;
-  std::optional<History::Former> origin_;  // The end of the unsealed AOF that the process has loaded.
   std::optional<Handover> handover_;
   bool has_loaded_keys_ = false;
-  bool has_history_ = false;
+  bool had_history_ = false;  // What has_history() returned when the process ended.
   bool is_untouched_ = true;
   ReplOffset replica_start_;  // The highest offset at which a replica has connected.
   WorldTime paused_until_{};  // for writers

@@ -1,8 +1,6 @@
-// This node in its shard: primary or replica, of which history, and how far.
-//
-// Joins the two sides (Replicas, PrimaryLink) over one history and one log, and carries the changes of role
-// out. A primary feeds its effects to the log; a replica's log gets its primary's bytes. Sockets and
-// snapshots are left to the two sides.
+// Carries out this node's role changes, and connects its two sides: Replicas as a primary, and PrimaryLink as
+// a replica. They share one log, which gets a primary's effects or a replica's incoming stream.
+// DatasetHistory decides what the data's position is.
 #pragma once
 
 #include <asio/io_context.hpp>
@@ -11,9 +9,8 @@
 #include <skein/config/config.h>
 #include <skein/dispatch/dispatcher.h>
 #include <skein/keyspace/keyspace.h>
+#include <skein/replication/dataset_history.h>
 #include <skein/replication/handover.h>
-#include <skein/replication/history.h>
-#include <skein/replication/id_keeper.h>
 #include <skein/replication/log.h>
 #include <skein/replication/saved_backlog.h>
 #include <skein/replication/stream_reserve.h>
@@ -57,7 +54,7 @@ class Replication final : public ReplicationActions,
   void name_commands(const CommandTable& commands) { feed_.name_commands(commands); }
   // Follows the primary of the configuration, if it names one. Once data has been loaded.
   void start();
-  // The data set that was loaded at start says where it stands in which history.
+  // Continues the stream at the position of the files that were loaded at startup. `facts` must have one.
   void on_loaded(const RdbFacts& facts, bool as_replica);
   // Applies the cluster's choice of this primary's replication ID. Call it once the data has been loaded, and
   // then after each input to the cluster state machine.
@@ -69,14 +66,8 @@ class Replication final : public ReplicationActions,
   [[nodiscard]] ShardPeers shard_peers() const { return owner_.shard_peers(); }
   // Continues as a standalone server, which replicates from `primary` unless its host is empty.
   void leave_cluster(const PrimaryAddress& primary);
-  [[nodiscard]] bool may_expire_keys() const { return ids_.may_expire_keys(); }
-  [[nodiscard]] bool uses_granted_id() const { return ids_.uses_granted_id(); }
-  // Returns the position by which a cluster ranks this node's data (DataStatus::stamp).
-  [[nodiscard]] DataStamp stamp();
-  // Returns the position for OutgoingData, which is empty if the data has no replication history.
-  [[nodiscard]] DatasetPosition outgoing_position();
-  // Returns the replication ID for a data file that ends at `offset`.
-  [[nodiscard]] ReplicationId file_id(ReplOffset offset);
+  [[nodiscard]] DatasetHistory& dataset() { return dataset_; }
+  [[nodiscard]] const DatasetHistory& dataset() const { return dataset_; }
 
   ReplicationFacts replication_facts() override;
   [[nodiscard]] bool follows_primary() const override { return link_->is_following(); }
@@ -135,7 +126,6 @@ class Replication final : public ReplicationActions,
   // not for the file.
   [[nodiscard]] ReplicationLog::Reader read_stream(ReplicaOnlyRanges& asides);
   void on_stream_left();  // nobody does any more
-  [[nodiscard]] const History& history() const { return history_; }
   // The database that the stream goes on in; below zero: the stream will select one.
   [[nodiscard]] int selected_db() const {
     if (follows_primary()) return link_->selected_db();
@@ -180,8 +170,6 @@ class Replication final : public ReplicationActions,
   bool restore(const SavedBacklog& saved);
   void leave_in_sync_set() { link_->leave_in_sync_set(); }
   void acknowledge_progress() { link_->acknowledge_progress(); }
-  // The position in the stream that the data of a primary had reached when they were loaded at startup.
-  [[nodiscard]] const std::optional<History::Former>& loaded_position() const { return loaded_position_; }
   // Adds the replication ID and the offset to a snapshot's metadata.
   void describe_snapshot(RdbFacts& facts);
 
@@ -191,15 +179,6 @@ class Replication final : public ReplicationActions,
   [[nodiscard]] bool is_synchronous() const {
     return follows_primary() ? !link_->token().empty() : owner_.commits_synchronously();
   }
-  [[nodiscard]] bool has_lost_version() const { return link_->has_diverged() && !link_->token().empty(); }
-  // stamp() counts everything that was loaded as writes. This lowers `last_write` if the files show that
-  // their stream ended with pings.
-  [[nodiscard]] DataStamp without_loaded_pings(DataStamp position) const;
-  // This also lowers it if the stream has since had only published messages, such as a Sentinel's.
-  [[nodiscard]] DataStamp without_messages(DataStamp position) const;
-  [[nodiscard]] bool is_as_remembered() const;
-  void remember_position(DatasetPosition position);
-  void adopt_ancestry(const RdbFacts& facts);
   void refresh_feed();
   void keep_uncommitted();
   void end_failover(std::string_view why);
@@ -211,7 +190,7 @@ class Replication final : public ReplicationActions,
   bool hand_over_to(const SyncRequest& request) override;
   void on_backlog_freed() override;
   void on_backlog_created() override;
-  void on_sync_accepted() override;
+  void on_sync_accepted() override { dataset_.on_sync_accepted(); }
   [[nodiscard]] bool stream_is_held() const override;
 
   void on_new_data(const ReplicationId& id, ReplOffset offset, const RdbFacts& facts) override;
@@ -225,7 +204,6 @@ class Replication final : public ReplicationActions,
   ReplicationOwner& owner_;
   Random random_;
   History history_;
-  IdKeeper ids_{history_, random_};
   std::optional<MonoTime> reserve_until_;
   // The log keeps the size of a restored backlog until the shard's other nodes are back, or until this time.
   struct RestoredBacklog {
@@ -234,30 +212,15 @@ class Replication final : public ReplicationActions,
   };
   std::optional<RestoredBacklog> restored_;
   StreamReserve reserve_;
-  // This ID replaces the primary's in the files and reports of a synchronous replica that has diverged.
-  const ReplicationId diverged_id_ = make_unversioned_id(random_);
   // Whether the ID was held and keys could expire, as of the last follow_id_grant().
   std::pair<bool, bool> applied_hold_{false, true};
   ReplicationLog log_;
+  DatasetHistory dataset_;
   EffectFeed feed_;
   Replicas replicas_;
   std::shared_ptr<PrimaryLink> link_;  // Its pending operations hold weak references.
   int resumed_db_ = -1;  // where the stream stood that a replica will go on with, as it follows nobody yet
   PeerAge primary_oldest_peer_ = PeerAge::kCurrent;  // as the stream of the present primary has told
-  std::optional<History::Former> loaded_position_;
-  // Outside a cluster: where the loaded files ended, if that allows no partial resync. A full sync clears it.
-  std::optional<History::Former> unsealed_origin_;
-  DataStamp loaded_stamp_;
-  // The position of the data when it was loaded or its stream broke. It holds until a client writes, even if
-  // keys expire or the ID changes. Once a sync has begun, only its last write holds.
-  struct RememberedPosition {
-    DatasetPosition position;
-    std::uint64_t changes = 0;
-    bool has_synced = false;
-  };
-  std::optional<RememberedPosition> remembered_;
-  bool has_history_ =
-      false;  // The data came from a sync or from a file with a position, or has had a replica.
   Handover handover_;
   bool discards_after_loading_ = false;
   Rate input_rate_;

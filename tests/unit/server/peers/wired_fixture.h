@@ -121,7 +121,7 @@ class WiredTest : public ComponentsTest {
     node_->turn.end();
   }
 
-  [[nodiscard]] std::string replid() const { return node_->replication.history().id.str(); }
+  [[nodiscard]] std::string replid() const { return node_->replication.dataset().history().id.str(); }
   [[nodiscard]] std::int64_t offset() const { return node_->replication.offset().value; }
   static std::string place(const std::string& id, std::int64_t at) { return id + " " + std::to_string(at); }
   static std::int64_t size_of(std::string_view commands) { return std::ssize(Wire::encode(commands)); }
