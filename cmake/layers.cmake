@@ -25,7 +25,7 @@ skein_layer(cluster/forming SEES base cluster/topology)
 skein_layer(cluster/settings SEES base)
 # With ORDERED, a folder may use only the folders before it. The files outside the folders come last.
 skein_layer(cluster/node ORDERED SEES base doctor cluster/topology cluster/bus cluster/gossip cluster/forming cluster/settings
-            FOLDERS rules shard_record types doctor state links slots restart_guard elections sync failover members settings migration commands)
+            FOLDERS rules shard_record types state links slots restart_guard elections sync failover members settings migration commands placement diagnosis)
 skein_layer(replication/commit SEES base cluster/node)
 skein_layer(cluster/router SEES base cluster/topology)
 
@@ -96,7 +96,7 @@ skein_layer(server/sentinel SEES base resp config disk sentinel services net ser
 skein_layer(server SEES base doctor resp config stats keyspace persist command/table acl session command pubsub dispatch scripting services commands commands/cluster commands/reports tls net disk server/log server/process server/clients
                         server/snapshots server/replication server/append_only server/migrations server/cluster server/sentinel sentinel replication cluster/topology cluster/settings cluster/node
                         append_only
-            FOLDERS adapters keyspace life ports scripting settings reports resharding monitoring LIBS nlohmann_json::nlohmann_json Boost::boost)
+            FOLDERS adapters keyspace startup shutdown roles kept_copies status ports scripting settings reports resharding monitoring LIBS nlohmann_json::nlohmann_json Boost::boost)
 skein_embed_files(${CMAKE_SOURCE_DIR}/src/server/monitoring/dashboard)
 
 # Offline tools. The manifest reader is a separate layer so that its fuzzer does not need the server.

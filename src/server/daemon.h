@@ -4,7 +4,7 @@
 #pragma once
 
 #include "components.h"
-#include "life/signals.h"
+#include "shutdown/signals.h"
 
 namespace skein {
 

@@ -127,7 +127,7 @@ plant(cluster/node/state/datasets.cc
 plant(cluster/node/state/guard_state.cc
   [[if (!stale_link_) return;]]
   [[if (!stale_link_ || sim::planted.keep_stale_link) return;]])
-plant(cluster/node/replica_exchange.cc
+plant(cluster/node/placement/replica_exchange.cc
   [[if (shared_.exchange_partner.is_none())]]
   [[if (shared_.exchange_partner.is_none() || sim::has_exchange_bug("abandon_lender"))]])
 plant(cluster/node/elections/elections.cc
@@ -758,31 +758,31 @@ plant(cluster/settings/machine.cc
   [[is_promise && !sim::has_settings_bug("hide_accepted_record") ? vote.value]])
 
 # The exchange of replicas.
-plant(cluster/node/replica_exchange.cc
+plant(cluster/node/placement/replica_exchange.cc
   [[since != moved_at_]]
   [[since != moved_at_ && !sim::has_exchange_bug("ignore_operator")]])
-plant(cluster/node/replica_exchange.cc
+plant(cluster/node/placement/replica_exchange.cc
   [[now - stable_since_ >= kStableBeforeExchange]]
   [[(now - stable_since_ >= kStableBeforeExchange || sim::has_exchange_bug("no_stable_period"))]])
-plant(cluster/node/replica_exchange.cc
+plant(cluster/node/placement/replica_exchange.cc
   [[if (is_migrating ||]]
   [[if ((is_migrating && !sim::has_exchange_bug("ignore_migration")) ||]])
-plant(cluster/node/replica_exchange.cc
+plant(cluster/node/placement/replica_exchange.cc
   [[state < obstacle_.state]]
   [[state < obstacle_.state && (state != State::kOff || !sim::has_exchange_bug("ignore_other_versions"))]])
-plant(cluster/node/replica_exchange.cc
+plant(cluster/node/placement/replica_exchange.cc
   [[return are_in_sync]]
   [[return are_in_sync || sim::has_exchange_bug("release_before_sync")]])
-plant(cluster/node/replica_exchange.cc
+plant(cluster/node/placement/replica_exchange.cc
   [[released_replica != self().id]]
   [[released_replica != self().id && !sim::has_exchange_bug("move_without_release")]])
-plant(cluster/node/replica_exchange.cc
+plant(cluster/node/placement/replica_exchange.cc
   [[return have_answered]]
   [[return have_answered || sim::has_exchange_bug("trust_old_answers")]])
-plant(cluster/node/replica_exchange.cc
+plant(cluster/node/placement/replica_exchange.cc
   [[for_writes = ]]
   [[for_writes = sim::has_exchange_bug("ignore_minimum") ? 0 : ]])
-plant(cluster/node/replica_exchange.cc
+plant(cluster/node/placement/replica_exchange.cc
   [[return is_urgent]]
   [[return (is_urgent && !sim::has_exchange_bug("refill_waits"))]])
 plant(cluster/node/failover/replica_migration.cc
@@ -791,13 +791,13 @@ plant(cluster/node/failover/replica_migration.cc
 plant(cluster/node/members/spare_search.cc
   [[health_.at(kSelf).exchange.has_lent]]
   [[(health_.at(kSelf).exchange.has_lent && !sim::has_exchange_bug("stop_without_replica"))]])
-plant(cluster/node/replica_exchange.cc
+plant(cluster/node/placement/replica_exchange.cc
   [[if (!departure_)]]
   [[if (!departure_ || sim::has_exchange_bug("never_go_back"))]])
-plant(cluster/node/replica_exchange.cc
+plant(cluster/node/placement/replica_exchange.cc
   [[if (has_synced) {]]
   [[if (has_synced && !sim::has_exchange_bug("always_go_back")) {]])
-plant(cluster/node/replica_exchange.cc
+plant(cluster/node/placement/replica_exchange.cc
   [[for_backoff = ]]
   [[for_backoff = !sim::has_exchange_bug("no_backoff") && ]])
 
@@ -897,19 +897,19 @@ plant(cluster/node/members/roll_call.cc
 plant(cluster/node/members/roll_call.cc
   [[ || !find_possible_holder().empty()]]
   [[ || (!find_possible_holder().empty() && !sim::has_cache_bug("ignore_orphans"))]])
-plant(cluster/node/node_replacement.cc
+plant(cluster/node/placement/node_replacement.cc
   [[!roll_call.find_orphan().is_none()]]
   [[!roll_call.find_orphan().is_none() && !sim::has_cache_bug("ignore_orphans")]])
-plant(cluster/node/node_replacement.cc
+plant(cluster/node/placement/node_replacement.cc
   [[if (is_retired(packet.sender))]]
   [[if (is_retired(packet.sender) && !sim::has_cache_bug("never_give_way"))]])
-plant(cluster/node/node_replacement.cc
+plant(cluster/node/placement/node_replacement.cc
   [[if (has_lost_plan())]]
   [[if (has_lost_plan() && !sim::has_cache_bug("keep_lost_plan"))]])
-plant(cluster/node/node_replacement.cc
+plant(cluster/node/placement/node_replacement.cc
   [[if (roll_call.has_moved_to_replaced_owner()]]
   [[if (!sim::has_cache_bug("keep_previous_shard") && roll_call.has_moved_to_replaced_owner()]])
-plant(cluster/node/node_replacement.cc
+plant(cluster/node/placement/node_replacement.cc
   [[&& !is_left_out)]]
   [[&& (!is_left_out || sim::has_cache_bug("keep_plan_of_others")))]])
 plant(cluster/node/failover/write_lease.cc

@@ -1,6 +1,6 @@
 // A diagnosis as shown to operators: the problem, its severity and its fix. The node and its cluster are
-// checked separately (skein/doctor/condition.h, skein/cluster/node/doctor/doctor.h). CLUSTER DOCTOR and INFO
-// combine the results.
+// checked separately (skein/doctor/condition.h, skein/cluster/node/diagnosis/doctor.h). CLUSTER DOCTOR and
+// INFO combine the results.
 #pragma once
 
 #include <cstddef>

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 
 #include "links/heartbeats.h"
 #include "links/links.h"

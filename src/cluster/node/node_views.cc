@@ -3,7 +3,7 @@
 #include <skein/cluster/node/interface/node_views.h>
 #include <skein/doctor/condition.h>
 
-#include "host_loss.h"
+#include "diagnosis/host_loss.h"
 #include "member.h"
 
 namespace skein {

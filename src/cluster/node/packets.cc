@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include <skein/cluster/gossip/judgement.h>
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 #include <skein/cluster/node/rules/epochs.h>
 
 #include "links/links.h"

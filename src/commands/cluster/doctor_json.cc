@@ -2,7 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include <skein/cluster/node/doctor/doctor_report.h>
+#include <skein/cluster/node/diagnosis/doctor_report.h>
 #include <skein/doctor/condition.h>
 
 namespace skein {

@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include <skein/base/clock.h>
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 #include <skein/cluster/node/shard_record/record.h>
 #include <skein/config/config.h>
 #include <skein/server/dry_start.h>
@@ -17,8 +17,8 @@
 #include <skein/services/snapshot_actions.h>
 #include <skein/session/session_registry.h>
 
-#include "life/service_status.h"
 #include "node_history.h"
+#include "status/service_status.h"
 
 namespace skein {
 

@@ -21,8 +21,8 @@
 #include <skein/stats/info_text.h>
 
 #include "dashboard.h"
-#include "life/group_gate.h"
-#include "life/service_status.h"
+#include "roles/group_gate.h"
+#include "status/service_status.h"
 
 namespace skein {
 

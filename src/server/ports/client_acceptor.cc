@@ -13,8 +13,8 @@
 #include <skein/services/info_facts.h>
 #include <skein/session/access.h>
 
-#include "life/role.h"
 #include "listen_settings.h"
+#include "roles/role.h"
 
 namespace skein {
 

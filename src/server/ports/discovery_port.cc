@@ -17,7 +17,7 @@
 #include <skein/services/services.h>
 #include <skein/session/access.h>
 
-#include "life/role.h"
+#include "roles/role.h"
 
 namespace skein {
 

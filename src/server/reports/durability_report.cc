@@ -10,8 +10,8 @@
 #include <skein/server/dry_start.h>
 #include <skein/server/replication/replication.h>
 
-#include "life/role.h"
 #include "reports.h"
+#include "roles/role.h"
 
 namespace skein {
 

@@ -7,11 +7,11 @@
 #include <skein/server/process/cgroup.h>
 #include <skein/server/restore_marker.h>
 
+#include "kept_copies/discarded_data.h"
 #include "keyspace/active_defrag.h"
 #include "keyspace/active_expiry.h"
 #include "keyspace/lazy_free.h"
 #include "keyspace/memory_limit.h"
-#include "life/discarded_data.h"
 #include "reports.h"
 #include "resharding/loaded_keys.h"
 

@@ -8,10 +8,10 @@
 #include <skein/server/migrations/migrations.h>
 #include <skein/session/access.h>
 
-#include "life/role.h"
 #include "ports/certificates.h"
 #include "ports/client_acceptor.h"
 #include "reports.h"
+#include "roles/role.h"
 
 #include "ports/listen_settings.h"
 

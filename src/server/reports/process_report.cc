@@ -12,10 +12,10 @@
 #include <skein/session/session.h>
 
 #include "cron.h"
-#include "life/service_status.h"
-#include "life/shutdown_state.h"
 #include "process_info.h"
 #include "reports.h"
+#include "shutdown/shutdown_state.h"
+#include "status/service_status.h"
 
 namespace skein {
 

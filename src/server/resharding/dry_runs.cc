@@ -2,13 +2,13 @@
 
 #include <fmt/format.h>
 
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 #include <skein/cluster/topology/slot_ranges.h>
 #include <skein/server/clients/turn.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/session/waiting_room.h>
 
-#include "life/role.h"
+#include "roles/role.h"
 
 namespace skein {
 

@@ -3,14 +3,14 @@
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
 #include <skein/server/snapshots/snapshots.h>
 
-#include "life/discarded_data.h"
-#include "life/loaded_files.h"
-#include "life/role.h"
+#include "kept_copies/discarded_data.h"
+#include "roles/role.h"
+#include "startup/loaded_files.h"
 
 namespace skein {
 

@@ -6,7 +6,7 @@
 
 #include <skein/base/checksums.h>
 #include <skein/base/text.h>
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 #include <skein/disk/writable.h>
 #include <skein/scripting/functions.h>
 #include <skein/scripting/shared_libraries.h>
@@ -16,7 +16,7 @@
 
 #include "import_link.h"
 #include "keyspace/memory_limit.h"
-#include "life/role.h"
+#include "roles/role.h"
 
 namespace skein {
 

@@ -6,7 +6,7 @@
 #include <skein/server/clients/gates/gatekeeper.h>
 #include <skein/server/replication/replication.h>
 
-#include "life/role_changes.h"
+#include "roles/role_changes.h"
 
 namespace skein {
 

@@ -7,13 +7,13 @@
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 #include <skein/cluster/topology/slot_ranges.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
 
 #include "dry_runs.h"
-#include "life/role.h"
+#include "roles/role.h"
 
 namespace skein {
 

@@ -3,7 +3,7 @@
 #include <skein/base/clock.h>
 #include <skein/server/cluster/cluster_runner.h>
 
-#include "life/role.h"
+#include "roles/role.h"
 
 namespace skein {
 

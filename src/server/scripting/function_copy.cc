@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/redis_version.h>
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 #include <skein/config/config.h>
 #include <skein/dispatch/dispatcher.h>
 #include <skein/keyspace/keyspace.h>
@@ -17,7 +17,7 @@
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
 
-#include "life/role.h"
+#include "roles/role.h"
 
 namespace skein {
 

@@ -18,8 +18,8 @@
 #include <skein/server/replication/replication.h>
 #include <skein/server/snapshots/loading.h>
 
-#include "life/role.h"
-#include "life/shutdown_state.h"
+#include "roles/role.h"
+#include "shutdown/shutdown_state.h"
 
 namespace skein {
 

@@ -9,7 +9,7 @@
 #include <skein/scripting/shared_libraries.h>
 #include <skein/server/cluster/cluster_runner.h>
 
-#include "life/role.h"
+#include "roles/role.h"
 
 namespace skein {
 

@@ -10,7 +10,7 @@
 #include <skein/server/process/job_thread.h>
 #include <skein/server/process/process.h>
 
-#include "life/role.h"
+#include "roles/role.h"
 
 namespace skein {
 

@@ -13,8 +13,8 @@
 #include <skein/server/log/log.h>
 #include <skein/server/replication/replication.h>
 
-#include "life/role.h"
 #include "process_info.h"
+#include "roles/role.h"
 #include "setting_effects.h"
 
 namespace skein {

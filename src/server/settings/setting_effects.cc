@@ -26,12 +26,12 @@
 
 #include <skein/server/config_files.h>
 #include "keyspace/memory_limit.h"
-#include "life/role.h"
 #include "monitoring/http_server.h"
 #include "ports/certificates.h"
 #include "ports/client_acceptor.h"
 #include "process_info.h"
 #include "process_tuning.h"
+#include "roles/role.h"
 
 namespace skein {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 
 namespace skein::member {
 

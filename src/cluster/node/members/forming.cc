@@ -7,7 +7,7 @@
 #include <skein/base/checksums.h>
 #include <skein/cluster/forming/adoption.h>
 #include <skein/cluster/gossip/hosts.h>
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
 #include "elections/roles.h"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include <skein/cluster/forming/agreement.h>
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 #include <skein/cluster/node/types/bootstrap.h>
 
 #include "state/member_part.h"

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include <skein/cluster/forming/protocol.h>
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 
 #include "links/heartbeats.h"
 

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/assert.h>
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
 #include "migration/slot_transfer.h"

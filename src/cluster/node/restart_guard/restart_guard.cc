@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <utility>
 
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 
 #include "links/heartbeats.h"
 #include "links/links.h"

@@ -4,7 +4,7 @@
 
 #include <fmt/ranges.h>
 
-#include "doctor/doctor_parts.h"
+#include "diagnosis/doctor_parts.h"
 #include "links/heartbeats.h"
 
 namespace skein::member {

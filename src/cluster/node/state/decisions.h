@@ -4,7 +4,7 @@
 #include <deque>
 
 #include <skein/base/log_limiter.h>
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 
 #include "member_part.h"
 #include "slot_news.h"

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 
 namespace skein::member {
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include <skein/cluster/node/links/twin_probe.h>
-#include "doctor/doctor_parts.h"
+#include "diagnosis/doctor_parts.h"
 
 namespace skein::member {
 

@@ -2,7 +2,7 @@
 // docs/internals/sick-hosts.md).
 #pragma once
 
-#include <skein/cluster/node/doctor/doctor_report.h>
+#include <skein/cluster/node/diagnosis/doctor_report.h>
 
 #include "state/decisions.h"
 #include "state/member_part.h"

@@ -2,8 +2,8 @@
 #include <memory>
 #include <string>
 
-#include "life/role.h"
 #include "peers/cluster_fixture.h"
+#include "roles/role.h"
 
 namespace skein {
 namespace {

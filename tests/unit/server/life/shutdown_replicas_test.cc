@@ -1,4 +1,4 @@
-#include "life/shutdown_replicas.h"
+#include "shutdown/shutdown_replicas.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

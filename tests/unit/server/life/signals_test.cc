@@ -1,5 +1,5 @@
 // TERM, INT, QUIT and HUP, which the test's process sends itself.
-#include "life/signals.h"
+#include "shutdown/signals.h"
 
 #include <array>
 #include <csignal>

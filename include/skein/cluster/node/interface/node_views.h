@@ -9,7 +9,7 @@
 #include <skein/base/ids.h>
 #include <skein/base/result.h>
 #include <skein/base/time.h>
-#include <skein/cluster/node/doctor/doctor_report.h>
+#include <skein/cluster/node/diagnosis/doctor_report.h>
 #include <skein/cluster/node/rules/lease.h>
 #include <skein/cluster/node/sync/commit.h>
 #include <skein/cluster/node/types/views.h>

@@ -1,4 +1,4 @@
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

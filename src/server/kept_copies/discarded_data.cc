@@ -14,9 +14,9 @@
 #include <skein/server/snapshots/snapshots.h>
 
 #include "copy_space.h"
-#include "loaded_files.h"
-#include "role.h"
-#include "sync_file.h"
+#include "roles/role.h"
+#include "startup/loaded_files.h"
+#include "startup/sync_file.h"
 
 namespace skein {
 

@@ -12,9 +12,9 @@
 #include <skein/server/sentinel/sentinel_handover.h>
 
 #include "process_info.h"
-#include "replica_checks.h"
-#include "role.h"
-#include "role_changes.h"
+#include "roles/replica_checks.h"
+#include "roles/role.h"
+#include "roles/role_changes.h"
 
 namespace skein {
 

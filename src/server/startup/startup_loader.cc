@@ -26,7 +26,7 @@
 #include "backlog_file.h"
 #include "loaded_files.h"
 #include "resharding/loaded_keys.h"
-#include "role.h"
+#include "roles/role.h"
 #include "slots_with_keys.h"
 #include "sync_file.h"
 

@@ -12,11 +12,11 @@
 #include <string>
 #include <vector>
 
-#include <skein/cluster/node/doctor/doctor_report.h>
+#include <skein/cluster/node/diagnosis/doctor_report.h>
 
+#include "diagnosis/sync_report.h"
 #include "links/heartbeats.h"
 #include "state/node_quorum.h"
-#include "sync/sync_report.h"
 
 namespace skein::member {
 

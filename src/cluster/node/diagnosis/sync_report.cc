@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 
 namespace skein {
 

@@ -1,11 +1,11 @@
 // The member's own part of CLUSTER DOCTOR: it lays itself open to the examination, and words the outcome.
-#include <skein/cluster/node/doctor/doctor_report.h>
+#include <skein/cluster/node/diagnosis/doctor_report.h>
 
 #include <iterator>
 
 #include <fmt/format.h>
 
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 #include <skein/doctor/condition.h>
 
 #include "time_text.h"

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "sync/sync_report.h"
+#include "diagnosis/sync_report.h"
 
 namespace skein::member {
 

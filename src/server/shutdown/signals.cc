@@ -11,11 +11,11 @@
 #include <skein/server/process/process.h>
 #include <skein/server/process/stop_signals.h>
 
-#include "role.h"
-#include "service_status.h"
+#include "roles/role.h"
 #include "settings/setting_effects.h"
 #include "shutdown.h"
 #include "shutdown_state.h"
+#include "status/service_status.h"
 
 namespace skein {
 

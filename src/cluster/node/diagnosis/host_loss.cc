@@ -5,7 +5,7 @@
 
 #include <skein/cluster/gossip/hosts.h>
 #include <skein/cluster/gossip/judgement.h>
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 
 namespace skein::member {
 

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include <skein/cluster/gossip/hosts.h>
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 #include <skein/cluster/topology/placement_rule.h>
 
 #include "elections/roles.h"

@@ -1,21 +1,21 @@
 // Collects the findings of all components for CLUSTER DOCTOR.
 #pragma once
 
+#include "diagnosis/sync_report.h"
 #include "examination.h"
+#include "failover/shard_watch.h"
 #include "members/forming.h"
 #include "members/removal_check.h"
 #include "members/spare_search.h"
 #include "migration/migration_jobs.h"
 #include "migration/slot_transfer.h"
-#include "node_replacement.h"
 #include "outages.h"
+#include "placement/node_replacement.h"
 #include "settings/drift.h"
 #include "settings/settings_exchange.h"
-#include "shard_watch.h"
 #include "state/decisions.h"
 #include "state/member_part.h"
 #include "sync/sickness_watch.h"
-#include "sync/sync_report.h"
 
 namespace skein::member {
 

@@ -8,7 +8,7 @@
 #include <skein/server/replication/replication.h>
 
 #include "final_save.h"
-#include "role.h"
+#include "roles/role.h"
 #include "settings/restart_check.h"
 
 namespace skein {

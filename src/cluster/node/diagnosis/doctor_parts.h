@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 
 namespace skein::doctor {
 

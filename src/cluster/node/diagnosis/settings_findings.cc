@@ -5,8 +5,8 @@
 
 #include <skein/base/text.h>
 
-#include "doctor/doctor_parts.h"
-#include "settings_exchange.h"
+#include "diagnosis/doctor_parts.h"
+#include "settings/settings_exchange.h"
 
 namespace skein::member {
 

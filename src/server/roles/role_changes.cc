@@ -18,9 +18,9 @@
 #include <skein/server/snapshots/loading.h>
 
 #include "role.h"
-#include "shutdown_state.h"
-#include "slots_with_keys.h"
-#include "sync_file.h"
+#include "shutdown/shutdown_state.h"
+#include "startup/slots_with_keys.h"
+#include "startup/sync_file.h"
 
 namespace skein {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "doctor/doctor_parts.h"
+#include "diagnosis/doctor_parts.h"
 
 namespace skein::member {
 

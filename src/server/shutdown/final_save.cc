@@ -14,7 +14,7 @@
 
 #include "process_info.h"
 #include "resharding/loaded_keys.h"
-#include "role.h"
+#include "roles/role.h"
 #include "shutdown_state.h"
 
 namespace skein {

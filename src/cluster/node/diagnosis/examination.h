@@ -1,8 +1,8 @@
 // The member lays itself open to CLUSTER DOCTOR, and watches by it whether its bus port is reached.
 #pragma once
 
-#include <skein/cluster/node/doctor/doctor.h>
-#include <skein/cluster/node/doctor/doctor_report.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor_report.h>
 
 #include "state/member_part.h"
 #include "state/node_quorum.h"

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 
 #include "examination.h"
 #include "state/decisions.h"

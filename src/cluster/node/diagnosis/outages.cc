@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 
-#include "doctor/doctor_parts.h"
+#include "diagnosis/doctor_parts.h"
 
 namespace skein::member {
 

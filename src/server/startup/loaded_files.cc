@@ -14,7 +14,7 @@
 #include <skein/server/replication/replication.h>
 #include <skein/server/snapshots/snapshots.h>
 
-#include "role.h"
+#include "roles/role.h"
 
 namespace skein {
 

@@ -1,7 +1,7 @@
 // The examination as a whole, what findings are called, and how they name things. What is looked for is in
 // doctor_service.cc, doctor_data.cc and doctor_reach.cc.
 #include <skein/cluster/gossip/health.h>
-#include <skein/cluster/node/doctor/doctor.h>
+#include <skein/cluster/node/diagnosis/doctor.h>
 
 #include <algorithm>
 

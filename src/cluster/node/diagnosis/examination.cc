@@ -1,13 +1,13 @@
 #include "examination.h"
-#include "doctor/doctor_parts.h"
+#include "diagnosis/doctor_parts.h"
+#include "diagnosis/sync_report.h"
 #include "members/forming.h"
 #include "members/removal_check.h"
-#include "replica_exchange.h"
+#include "placement/replica_exchange.h"
 #include "restart_guard/restart_guard.h"
 #include "state/datasets.h"
 #include "state/decisions.h"
 #include "state/guard_state.h"
-#include "sync/sync_report.h"
 
 namespace skein::member {
 

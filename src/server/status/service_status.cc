@@ -11,10 +11,10 @@
 #include <skein/server/replication/replication.h>
 #include <skein/server/snapshots/loading.h>
 
-#include "final_save.h"
 #include "process_info.h"
-#include "role.h"
-#include "shutdown_state.h"
+#include "roles/role.h"
+#include "shutdown/final_save.h"
+#include "shutdown/shutdown_state.h"
 
 namespace skein {
 

@@ -3,14 +3,14 @@
 
 #include <skein/doctor/finding.h>
 
-#include "in_sync_set.h"
-#include "read_lease.h"
 #include "state/node_quorum.h"
 #include "state/own_seal.h"
 #include "state/peer_reports.h"
 #include "state/vote_release.h"
-#include "succession.h"
 #include "sync/candidates.h"
+#include "sync/in_sync_set.h"
+#include "sync/read_lease.h"
+#include "sync/succession.h"
 
 namespace skein::member {
 

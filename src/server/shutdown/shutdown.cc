@@ -8,7 +8,7 @@
 #include <skein/server/process/stop_signals.h>
 
 #include "final_save.h"
-#include "role.h"
+#include "roles/role.h"
 
 namespace skein {
 

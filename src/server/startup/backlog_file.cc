@@ -14,7 +14,7 @@
 #include <skein/server/log/log.h>
 #include <skein/server/replication/replication.h>
 
-#include "role.h"
+#include "roles/role.h"
 
 namespace skein {
 
