@@ -16,16 +16,17 @@ skein_layer(modules SEES base keyspace modules/json modules/bloom)
 skein_layer(persist SEES base keyspace keyspace/packed modules LIBS lzf FOLDERS values records)
 skein_layer(append_only SEES base resp keyspace modules persist)
 skein_layer(replication SEES base resp)
-skein_layer(sentinel SEES base resp FOLDERS parts)
 skein_layer(doctor SEES base)
+skein_layer(sentinel SEES base resp doctor FOLDERS parts)
 skein_layer(cluster/topology SEES base)
 skein_layer(cluster/bus SEES base cluster/topology)
 skein_layer(cluster/gossip SEES base cluster/topology cluster/bus)
 skein_layer(cluster/forming SEES base cluster/topology)
 skein_layer(cluster/settings SEES base)
 # With ORDERED, a folder may use only the folders before it. The files outside the folders come last.
+# state/knowledge.h may name any component as the owner of some facts.
 skein_layer(cluster/node ORDERED SEES base doctor cluster/topology cluster/bus cluster/gossip cluster/forming cluster/settings
-            FOLDERS rules shard_record types state links slots restart_guard elections sync failover members settings migration commands placement diagnosis)
+            FOLDERS rules shard_record types state links slots restart_guard elections sync failover settings members migration commands placement diagnosis)
 skein_layer(replication/commit SEES base cluster/node)
 skein_layer(cluster/router SEES base cluster/topology)
 

@@ -6,8 +6,6 @@
 
 #include <skein/doctor/finding.h>
 
-#include "catalog.h"
-
 namespace skein {
 
 namespace doctor {
@@ -16,7 +14,7 @@ namespace {
 
 struct Ranked {
   Diagnosis* finding;
-  const FindingKind* kind;
+  const FindingRow* kind;
   std::set<NodeId> nodes;
   std::size_t root = 0;  // The index of the root cause, which is this entry's own if nothing explains it.
   Severity worst =
@@ -25,9 +23,9 @@ struct Ranked {
 };
 
 // Another node's fault has the consequences that the same fault would have here.
-const FindingKind& effective_kind(const Diagnosis& finding) {
-  const FindingKind& quoted = kind_of(finding.quoted_name);
-  return quoted.trait == Trait::kAnnounced ? quoted : kind_of(finding.name);
+const FindingRow& effective_kind(const Diagnosis& finding) {
+  const auto quoted = find_finding(finding.quoted_name);
+  return row_of(quoted && row_of(*quoted).trait == Trait::kAnnounced ? *quoted : finding.id);
 }
 
 std::set<NodeId> concerned_nodes(const Diagnosis& finding, Scope scope, const Viewpoint& from) {
@@ -73,10 +71,10 @@ std::vector<Diagnosis> order_by_cause(std::vector<Diagnosis> findings, const Vie
   using namespace doctor;
   std::vector<Ranked> all;
   for (Diagnosis& finding : findings) {
-    const FindingKind& kind = effective_kind(finding);
+    const FindingRow& kind = effective_kind(finding);
     all.push_back({&finding, &kind, concerned_nodes(finding, kind.scope, from)});
-    finding.key = kind.name.empty() ? std::string_view(finding.name) : kind.name;
-    finding.title = finding_title(finding.key);
+    finding.key = kind.name;
+    finding.title = kind.title;
     if (kind.trait == Trait::kAnnounced && !from.self.is_none())
       finding.key += ":" + all.back().nodes.begin()->str();
   }

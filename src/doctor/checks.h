@@ -1,5 +1,4 @@
-// Declares the tables of DOCTOR checks. Each check has a name, a severity and a function that inspects the
-// node's state.
+// Declares the tables of DOCTOR checks. Each has a finding and a function that inspects the node's state.
 #pragma once
 
 #include <optional>
@@ -18,8 +17,7 @@ struct Problem {
 };
 
 struct Check {
-  std::string_view name;  // The name must match a heading in docs/reference/doctor.md.
-  Severity severity;
+  FindingId id;
   std::optional<Problem> (*run)(const NodeCondition&);
 };
 

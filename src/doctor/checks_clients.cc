@@ -112,16 +112,16 @@ std::optional<Problem> io_threads_are_capped(const NodeCondition& node) {
 }
 
 constexpr Check kClientChecks[] = {
-    {"kFullOfClients", Severity::kCritical, full_of_clients},
-    {"kOtherHostsRefused", Severity::kWarning, other_hosts_refused},
-    {"kRequirepassIdle", Severity::kWarning, unused_requirepass},
-    {"kLoading", Severity::kWarning, loading},
-    {"kPaused", Severity::kWarning, paused},
-    {"kSlowScript", Severity::kCritical, slow_script},
-    {"kFailingOver", Severity::kWarning, failing_over},
-    {"kEnding", Severity::kWarning, shutting_down},
-    {"kEndRefused", Severity::kWarning, shutdown_refused},
-    {"kIoThreadsCapped", Severity::kNotice, io_threads_are_capped},
+    {FindingId::kFullOfClients, full_of_clients},
+    {FindingId::kOtherHostsRefused, other_hosts_refused},
+    {FindingId::kRequirepassIdle, unused_requirepass},
+    {FindingId::kLoading, loading},
+    {FindingId::kPaused, paused},
+    {FindingId::kSlowScript, slow_script},
+    {FindingId::kFailingOver, failing_over},
+    {FindingId::kEnding, shutting_down},
+    {FindingId::kEndRefused, shutdown_refused},
+    {FindingId::kIoThreadsCapped, io_threads_are_capped},
 };
 
 }  // namespace

@@ -197,18 +197,18 @@ std::optional<Problem> bound_to_loopback(const NodeCondition& node) {
 }
 
 constexpr Check kEncryptionChecks[] = {
-    {"kBoundToLoopback", Severity::kWarning, bound_to_loopback},
-    {"kCertificateInvalid", Severity::kCritical, certificate_invalid},
-    {"kCertificateEnds", Severity::kWarning, certificate_ends},
-    {"kCertificateCannotCall", Severity::kCritical, certificate_cannot_call},
-    {"kCertificatesNotTaken", Severity::kWarning, certificates_not_taken},
-    {"kShutOut", Severity::kCritical, shut_out},
-    {"kCallRefused", Severity::kWarning, call_refused},
-    {"kPlainBusAccepted", Severity::kWarning, plain_bus_accepted},
-    {"kSecretNotShared", Severity::kWarning, secret_not_shared},
-    {"kSecretNotRequired", Severity::kWarning, secret_not_required},
-    {"kSecretInRotation", Severity::kNotice, secret_in_rotation},
-    {"kOpenBus", Severity::kNotice, open_bus},
+    {FindingId::kBoundToLoopback, bound_to_loopback},
+    {FindingId::kCertificateInvalid, certificate_invalid},
+    {FindingId::kCertificateEnds, certificate_ends},
+    {FindingId::kCertificateCannotCall, certificate_cannot_call},
+    {FindingId::kCertificatesNotTaken, certificates_not_taken},
+    {FindingId::kShutOut, shut_out},
+    {FindingId::kCallRefused, call_refused},
+    {FindingId::kPlainBusAccepted, plain_bus_accepted},
+    {FindingId::kSecretNotShared, secret_not_shared},
+    {FindingId::kSecretNotRequired, secret_not_required},
+    {FindingId::kSecretInRotation, secret_in_rotation},
+    {FindingId::kOpenBus, open_bus},
 };
 
 }  // namespace

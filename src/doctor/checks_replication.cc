@@ -151,18 +151,18 @@ std::optional<Problem> cannot_take_over(const NodeCondition& node) {
 }
 
 constexpr Check kReplicationChecks[] = {
-    {"kCannotTakeOver", Severity::kWarning, cannot_take_over},
-    {"kTooFewReplicas", Severity::kCritical, too_few_replicas},
-    {"kLoginRejected", Severity::kWarning, login_rejected},
-    {"kResigned", Severity::kWarning, resigned},
-    {"kStaleReadsRefused", Severity::kCritical, stale_reads_refused},
-    {"kPrimaryLinkDown", Severity::kWarning, primary_lost},
-    {"kStreamPaused", Severity::kWarning, stream_paused},
-    {"kWritesLacking", Severity::kWarning, writes_lacking},
-    {"kReplicasNotInSync", Severity::kWarning, replicas_not_in_sync},
-    {"kReplicaTooOld", Severity::kWarning, replica_too_old},
-    {"kReplicaLacksModule", Severity::kWarning, replica_lacks_module},
-    {"kOldestPeerLowered", Severity::kNotice, oldest_peer_lowered},
+    {FindingId::kCannotTakeOver, cannot_take_over},
+    {FindingId::kTooFewReplicas, too_few_replicas},
+    {FindingId::kLoginRejected, login_rejected},
+    {FindingId::kResigned, resigned},
+    {FindingId::kStaleReadsRefused, stale_reads_refused},
+    {FindingId::kPrimaryLinkDown, primary_lost},
+    {FindingId::kStreamPaused, stream_paused},
+    {FindingId::kWritesLacking, writes_lacking},
+    {FindingId::kReplicasNotInSync, replicas_not_in_sync},
+    {FindingId::kReplicaTooOld, replica_too_old},
+    {FindingId::kReplicaLacksModule, replica_lacks_module},
+    {FindingId::kOldestPeerLowered, oldest_peer_lowered},
 };
 
 }  // namespace

@@ -12,7 +12,7 @@ std::vector<Diagnosis> examine(const NodeCondition& node) {
                             doctor::encryption_checks()}) {
     for (const doctor::Check& check : checks) {
       if (auto complaint = check.run(node)) {
-        found.push_back({std::string(check.name), check.severity, std::move(complaint->text),
+        found.push_back({check.id, std::move(complaint->text),
                          adapt_to_shared_names(std::move(complaint->cure), node.is_shared),
                          std::move(complaint->nodes)});
       }

@@ -4,8 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "catalog.h"
-
 namespace skein {
 
 std::string_view severity_name(Severity severity) {
@@ -36,27 +34,22 @@ std::string format_findings(std::span<const Diagnosis> findings) {
   for (std::size_t i = 0; i < findings.size(); ++i) {
     const Diagnosis& finding = findings[i];
     const std::string line =
-        fmt::format("{}: {} [{}]", severity_name(finding.severity), finding.text, finding.name);
+        fmt::format("{}: {} [{}]", severity_name(finding.severity), finding.text, finding.name());
     if (!finding.caused_by) {
       text += fmt::format("\n{}. {}\n   cure: {}\n", ++number, line, finding.cure);
       continue;
     }
     const bool is_first = *finding.caused_by + 1 == i;
     text += fmt::format("{}   - {}\n", is_first ? "   consequences:\n" : "", line);
-    if (is_first && doctor::kind_of(findings[i - 1].name).trait == doctor::Trait::kUnreachable)
+    if (is_first && doctor::row_of(findings[i - 1].id).trait == doctor::Trait::kUnreachable)
       text += fmt::format("     if the nodes cannot be brought back: {}\n", finding.cure);
   }
   return text;
 }
 
-std::string_view finding_title(std::string_view name) {
-  const std::string_view title = doctor::kind_of(name).title;
-  return title.empty() ? name : title;
-}
-
 const Diagnosis* find_announced(std::span<const Diagnosis> findings) {
   const auto found = std::ranges::find(findings, doctor::Trait::kAnnounced, [](const Diagnosis& finding) {
-    return doctor::kind_of(finding.name).trait;
+    return doctor::row_of(finding.id).trait;
   });
   return found == findings.end() ? nullptr : &*found;
 }

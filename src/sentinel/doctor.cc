@@ -39,8 +39,8 @@ class ShardDoctor {
   }
 
  private:
-  void add(std::string_view name, bool is_critical, std::string text, std::string fix) {
-    findings_.push_back({name, is_critical, shard_.name + ": " + std::move(text), std::move(fix)});
+  void add(FindingId id, bool is_critical, std::string text, std::string fix) {
+    findings_.push_back({id, is_critical, shard_.name + ": " + std::move(text), std::move(fix)});
   }
 
   void check_auth() {
@@ -52,7 +52,7 @@ class ShardDoctor {
     }
     if (!shard_.primary->link->refusal.empty()) refusing.push_back(shard_.primary);
     for (const auto& one : refusing) {
-      add("kRefused", one == shard_.primary,
+      add(FindingId::kRefused, one == shard_.primary,
           fmt::format("{} is reachable but rejects this Sentinel: {}", endpoint(one->address),
                       one->link->refusal),
           one->is_server()
@@ -69,7 +69,7 @@ class ShardDoctor {
       // Only these three commands are critical. If another command is rejected, a failover still works, but
       // may be unable to rewrite the server's configuration file or disconnect its clients.
       const bool is_needed = command == "SLAVEOF" || command == "INFO" || command == "PING";
-      add("kCommandRefused", is_needed, describe_refusal(command, refusal),
+      add(FindingId::kCommandRefused, is_needed, describe_refusal(command, refusal),
           advice_for_refusal(shard_, command, refusal));
     }
   }
@@ -88,7 +88,7 @@ class ShardDoctor {
       return fmt::format("`redis-cli -h {} -p {} REPLICAOF {} {}`", one.address.host, one.address.port,
                          other.address.host, other.address.port);
     };
-    add("kTwoPrimaries", true,
+    add(FindingId::kTwoPrimaries, true,
         fmt::format(
             "{} (offset {}) was promoted manually, and its data has diverged from {} (offset {}), which clients are still directed to",
             endpoint(replica.address), offset(replica), endpoint(primary.address), offset(primary)),
@@ -100,7 +100,7 @@ class ShardDoctor {
 
   void add_manual_promotion(const Instance& replica) {
     const std::string& refusal = shard_.demotion.refusal;
-    add("kPromotedByHand", true,
+    add(FindingId::kPromotedByHand, true,
         fmt::format("{} was promoted manually, but clients are still directed to {}{}",
                     endpoint(replica.address), endpoint(shard_.primary->address),
                     refusal.empty() ? "" : ", which could not be demoted: " + refusal),
@@ -113,13 +113,13 @@ class ShardDoctor {
     const Instance& primary = *shard_.primary;
     const Address& address = primary.address;
     if (address.ip.empty()) {
-      add("kNoAddress", true, fmt::format("cannot resolve the hostname {}", address.host),
+      add(FindingId::kNoAddress, true, fmt::format("cannot resolve the hostname {}", address.host),
           fmt::format("run SENTINEL REMOVE {}, then SENTINEL MONITOR with the right name", shard_.name));
       return false;
     }
     if (!primary.is_down || shard_.in_failover()) return true;
     if (primary.role == Role::kReplica && find_successor(shard_) == nullptr) {
-      add("kIsReplica", true,
+      add(FindingId::kIsReplica, true,
           fmt::format("{} is a replica of {}:{}", endpoint(address), primary.primary_host,
                       primary.primary_port),
           fmt::format("run SENTINEL REMOVE {}, then SENTINEL MONITOR {} with the address of its primary",
@@ -127,7 +127,7 @@ class ShardDoctor {
       return false;
     }
     if (primary.link->refusal.empty()) {
-      add("kPrimaryDown", true,
+      add(FindingId::kPrimaryDown, true,
           fmt::format("{} is down, and no replica has been promoted", endpoint(address)),
           fmt::format(
               "fix the findings below; the failover is retried automatically. Only after checking on its host that the primary is stopped: SENTINEL FAILOVER {}, which loses the writes that the promoted replica lacks",
@@ -146,7 +146,7 @@ class ShardDoctor {
       // Report a Sentinel whose hello messages still arrive through the servers, although it is unreachable
       // at the address that it announces.
       if (!other->link->refusal.empty() || now_ - other->hello_heard > 3 * periods_.publish) continue;
-      add("kSentinelUnreachable", false,
+      add(FindingId::kSentinelUnreachable, false,
           fmt::format("a Sentinel announces the address {}, but is unreachable there",
                       endpoint(other->address)),
           "run SENTINEL CONFIG SET announce-ip <reachable address> on that Sentinel, and open its port");
@@ -155,7 +155,7 @@ class ShardDoctor {
     if (shard_.settings.quorum > all) {
       // Do not report the quorum as too large before the Sentinels have had time to discover each other.
       if (!knows_primary()) return;
-      add("kQuorumTooLarge", true,
+      add(FindingId::kQuorumTooLarge, true,
           fmt::format("the quorum is {}, but only {} Sentinels are known", shard_.settings.quorum, all),
           all < 3 ? "add Sentinels: run three, on machines that fail independently"
                   : fmt::format("run SENTINEL SET {} quorum {} on each Sentinel, or add Sentinels",
@@ -163,7 +163,7 @@ class ShardDoctor {
     } else if (usable < needed) {
       // Do not suggest SENTINEL RESET while the primary is down: it also forgets the replicas, which can only
       // be rediscovered through the primary.
-      add("kTooFewUsable", true,
+      add(FindingId::kTooFewUsable, true,
           fmt::format("{} of {} Sentinels are usable, but a failover needs {}. Not responding: {}", usable,
                       all, needed, endpoints(silent)),
           shard_.primary->is_down
@@ -175,12 +175,12 @@ class ShardDoctor {
                     "start the others or fix the network. Only after checking on their hosts that they are gone for good, because both sides of a partition could fail over afterwards: SENTINEL RESET {} on one Sentinel at a time",
                     shard_.name));
     } else if (!silent.empty()) {
-      add("kSentinelDown", false, "Sentinels are not responding: " + endpoints(silent),
+      add(FindingId::kSentinelDown, false, "Sentinels are not responding: " + endpoints(silent),
           fmt::format(
               "start them; if they are gone for good, run SENTINEL RESET {} on one Sentinel at a time, while the primary is up",
               shard_.name));
     } else if (all < 3 && knows_primary()) {
-      add("kTooFewSentinels", false,
+      add(FindingId::kTooFewSentinels, false,
           fmt::format("only {} Sentinel(s) monitor this primary, so losing one prevents a failover", all),
           "run three Sentinels, on machines that fail independently");
     }
@@ -201,24 +201,24 @@ class ShardDoctor {
       has_candidate = has_candidate || fitness == Eligibility::kEligible;
       has_diverged = has_diverged || replica->conflict == Conflict::kDiverged;
       if (replica->membership.verdict == MembershipVerdict::kUnrelated) {
-        add("kUnrelatedServer", false, describe_unrelated(*replica), advice_for_unrelated(*replica));
+        add(FindingId::kUnrelatedServer, false, describe_unrelated(*replica), advice_for_unrelated(*replica));
       } else if (replica->is_down) {
         down.push_back(replica);
       } else if (!shard_.primary->is_down && replica->unlinked_for() > shard_.settings.down_after) {
         cut_off.push_back(replica);
       } else if (is_flaw(replica->obstacle) && replica->priority != 0) {
-        add("kCannotTakeOver", false, describe_flaw(endpoint(replica->address), replica->obstacle),
+        add(FindingId::kCannotTakeOver, false, describe_flaw(endpoint(replica->address), replica->obstacle),
             std::string(describe(replica->obstacle).fix));
       }
     }
     if (shard_.replicas.empty()) {
-      add("kNoReplica", false, "the primary has no replica, so a failover is impossible",
+      add(FindingId::kNoReplica, false, "the primary has no replica, so a failover is impossible",
           "add a replica by running REPLICAOF on another server, which discards the data there");
       return;
     }
     const std::string reasons = describe_replicas(shard_, periods_, now_);
     if (const auto until = data_wait_deadline(shard_, periods_, now_)) {
-      add("kDataAwaited", true,
+      add(FindingId::kDataAwaited, true,
           fmt::format(
               "the failover is delayed because no eligible replica has the data of {}; unless that primary returns within {} s, a replica is promoted without the data: {}",
               endpoint(shard_.primary->address), std::chrono::ceil<seconds>(*until - now_).count(), reasons),
@@ -226,13 +226,14 @@ class ShardDoctor {
               "start the primary; SENTINEL FAILOVER {} skips the wait, but the data is then lost unless the primary's RDB file or AOF has it",
               shard_.name));
     } else if (!has_candidate && !has_diverged) {
-      add("kNoHeir", shard_.primary->is_down, "no replica can be promoted; " + reasons,
+      add(FindingId::kNoHeir, shard_.primary->is_down, "no replica can be promoted; " + reasons,
           "start the replicas; run CONFIG SET replica-priority 100 on those with priority 0");
     } else if (!down.empty()) {
-      add("kReplicaDown", false, "replicas are not responding: " + endpoints(down), "start them");
+      add(FindingId::kReplicaDown, false, "replicas are not responding: " + endpoints(down), "start them");
     }
     if (!cut_off.empty()) {
-      add("kReplicaCutOff", false, "replicas are disconnected from the primary: " + endpoints(cut_off),
+      add(FindingId::kReplicaCutOff, false,
+          "replicas are disconnected from the primary: " + endpoints(cut_off),
           "check the logs of these replicas; masterauth may be missing");
     }
   }
@@ -250,23 +251,23 @@ std::vector<Finding> examine(const LocalProblems& own, bool in_tilt) {
   const std::string fix =
       "make the configuration file and its directory writable, then run SENTINEL FLUSHCONFIG";
   if (!own.storage.empty() && own.kept_in.empty()) {
-    findings.push_back({"kNothingSaved", true,
+    findings.push_back({FindingId::kNothingSaved, true,
                         "this Sentinel cannot save its votes and state to disk: " + own.storage, fix});
   } else if (!own.storage.empty()) {
     findings.push_back(
-        {"kConfigurationNotWritten", false,
+        {FindingId::kConfigurationNotWritten, false,
          fmt::format("the configuration file cannot be written ({}), so the state is saved in {}",
                      own.storage, own.kept_in),
          fix});
   }
   if (!own.duplicate.empty()) {
     findings.push_back(
-        {"kSameId", true,
+        {FindingId::kSameId, true,
          fmt::format("the Sentinel at {} has the same ID, so the two count as one", own.duplicate),
          "stop that Sentinel, delete `sentinel myid` from its configuration, and start it"});
   }
   if (in_tilt) {
-    findings.push_back({"kTilt", true,
+    findings.push_back({FindingId::kTilt, true,
                         "this Sentinel stalled and is in TILT mode, so it starts no failover for 30 s",
                         "wait for TILT to end; if it recurs, check whether the machine is overloaded"});
   }

@@ -70,7 +70,7 @@ std::string Sentinel::doctor_text(MonoTime now) const {
   for (const Finding& finding : findings(now)) {
     text +=
         fmt::format("\n{}. {}: {} [{}]\n   cure: {}\n", ++number,
-                    finding.is_critical ? "critical" : "warning", finding.text, finding.name, finding.fix);
+                    finding.is_critical ? "critical" : "warning", finding.text, finding.name(), finding.fix);
   }
   if (number == 0) text += "\nNothing is wrong that this Sentinel could see.\n";
   text += "\nLast decisions, the newest at the end:\n";

@@ -27,7 +27,7 @@ REVIEWED = {
         "Invalid CLUSTER SETSLOT action", "DB must be empty to perform", "can't be called with master nodes", "configEpoch set to 0",
         "Master is down or failed"],
     "It reports an event or a refusal, and advises nothing": [
-        "SENTINEL FAILOVER: asking", "received SENTINEL FAILOVER", "has been removed from", "CLUSTER FORGET is waiting",
+        "SENTINEL FAILOVER: asking", "received SENTINEL FAILOVER", "has been removed from",
         "the AOF has no FLUSHALL", "SENTINEL FAILOVER is disabled", "SENTINEL FAILOVER needs a login", "after CLUSTER RESET. A restart",
         "TAKEOVER requested by", "To add it again, run CLUSTER MEET", "and REPLICAOF changes it", "see FUNCTION LIST",
         "This also follows a `TAKEOVER`", "RDB file from before CLUSTER RESET"],

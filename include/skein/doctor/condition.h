@@ -1,10 +1,9 @@
 // Diagnoses local conditions that keep a node from serving clients, and suggests fixes. The server fills in a
 // NodeCondition on demand (src/server/reports/condition_source.cc), and the checks are pure functions of it.
-// Cluster-wide problems are diagnosed in skein/cluster/node/doctor.h.
+// Cluster-wide problems are diagnosed in cluster/node/diagnosis.
 //
-// To add a finding, add a field here and set it in the server, add a check function and its table row in
-// src/doctor/, give it a title in catalog.cc there, and add a heading with the finding's name to
-// docs/reference/doctor.md.
+// To add a finding, add a field here and set it in the server, add a row to findings.inc, and add a check to
+// a table in src/doctor/.
 #pragma once
 
 #include <cstddef>

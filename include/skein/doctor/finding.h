@@ -12,28 +12,28 @@
 #include <vector>
 
 #include <skein/base/ids.h>
+#include <skein/doctor/catalog.h>
 
 namespace skein {
 
-// kCritical means that clients or data are at risk now, kWarning that the next failure would put them at
-// risk, and kNotice suggests an improvement.
-enum class Severity { kCritical, kWarning, kNotice };
 [[nodiscard]] std::string_view severity_name(Severity severity);
 
 struct Diagnosis {
-  std::string name;  // The name must match a heading in docs/reference/doctor.md.
-  Severity severity = Severity::kWarning;
+  FindingId id;
   std::string text;
   std::string cure;  // The suggested fix, given as a command where possible.
   // The nodes that are at fault, or whose fault would explain this finding. If it is empty, the finding's row
-  // in src/doctor/catalog.cc selects them.
+  // selects them.
   std::vector<NodeId> nodes{};
+  Severity severity = doctor::row_of(id).severity;
   std::string quoted_name{};  // For kOtherNodeFault, the name of the other node's finding.
 
   // order_by_cause() sets the remaining fields.
   std::string title{};
   std::string key{};                       // All nodes that report the same problem give it the same key.
   std::optional<std::size_t> caused_by{};  // The index of the root cause, which comes earlier in the list.
+
+  [[nodiscard]] std::string_view name() const { return finding_name(id); }
 };
 
 // The reporting node, and the nodes on which its service depends. The default describes a standalone server.
@@ -43,11 +43,8 @@ struct Viewpoint {
   std::vector<NodeId> voters{};  // The owners of slots, and this shard's acceptors.
 };
 
-// Returns a finding's title in words, or `name` itself if it is unknown.
-[[nodiscard]] std::string_view finding_title(std::string_view name);
-
 // Lists each root cause followed by its consequences, starting with the cause that has the most severe
-// results. One finding explains another if src/doctor/catalog.cc allows it and both concern a common node.
+// results. One finding explains another if findings.inc allows it and both concern a common node.
 [[nodiscard]] std::vector<Diagnosis> order_by_cause(std::vector<Diagnosis> findings,
                                                     const Viewpoint& from = {});
 

@@ -7,17 +7,20 @@
 #include <vector>
 
 #include <skein/base/time.h>
+#include <skein/doctor/catalog.h>
 #include <skein/sentinel/settings.h>
 #include <skein/sentinel/shard.h>
 
 namespace skein::sentinel {
 
 struct Finding {
-  std::string_view name;  // A stable identifier that monitoring tools can match.
+  FindingId id;
   // True if a failover would not work now. False if failover would stop working after one more failure.
   bool is_critical = false;
   std::string text;
   std::string fix;
+
+  [[nodiscard]] std::string_view name() const { return finding_name(id); }
 };
 
 // A recent warning from the Sentinel's log.

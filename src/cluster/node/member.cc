@@ -126,6 +126,8 @@ void Member::advance_failovers(Now now) {
 // No failover depends on the order of these calls.
 void Member::do_housekeeping(Now now) {
   examination.watch_ports(now);
+  examination.log_recovery(now);
+  findings.log_waits(now);
   outages.on_tick([&] { return findings.collect(now.mono); }, now);
   messages.on_tick(now);
   settings_exchange.on_tick(now);

@@ -256,8 +256,8 @@ class Member final : private KnowledgeOwner, public Part {
                                roll_call, seeds}};
   NodeFindings findings{owned,
                         {decisions, drift, examination, forming, migration_jobs, outages, removal_check,
-                         settings_exchange, spare_search, sync_report, transfer, sickness_watch, replacement,
-                         shard_watch}};
+                         settings_exchange, spare_search, sync_report, transfer, reports, replacement,
+                         marks}};
   GroupDiscovery group_discovery{owned, {decisions, heartbeats, mf_state, manual_failover, records, reports}};
   FailureDetector detector{owned,
                            {bus_links, heartbeats, discovery, news, rows, write_lease, quorum, records,

@@ -14,7 +14,7 @@ using Json = nlohmann::ordered_json;
 Json list_findings(std::span<const Diagnosis> diagnoses) {
   Json findings = Json::array();
   for (const Diagnosis& finding : diagnoses) {
-    findings.push_back({{"name", finding.name},
+    findings.push_back({{"name", finding.name()},
                         {"severity", severity_name(finding.severity)},
                         {"text", finding.text},
                         {"cure", finding.cure},

@@ -8,7 +8,7 @@
 #include <asio/ip/host_name.hpp>
 
 #include <skein/base/clock.h>
-#include <skein/cluster/node/diagnosis/doctor.h>
+#include <skein/cluster/node/types/names.h>
 #include <skein/cluster/node/types/slot_changes.h>
 #include <skein/config/shared_document.h>
 #include <skein/net/bus_probe.h>

@@ -6,8 +6,8 @@
 #include <nlohmann/json.hpp>
 
 #include <skein/base/clock.h>
-#include <skein/cluster/node/diagnosis/doctor.h>
 #include <skein/cluster/node/shard_record/record.h>
+#include <skein/cluster/node/types/names.h>
 #include <skein/config/config.h>
 #include <skein/server/dry_start.h>
 #include <skein/services/followed_primary.h>
@@ -92,7 +92,8 @@ void add_cluster_activity(const Services& services, DashboardJson& to) {
 // node timeout marks it as failed.
 std::vector<NodeId> find_silent_ids(const ClusterNode& cluster, Now now) {
   for (Diagnosis& finding : cluster.views.doctor_report(now).findings) {
-    if (finding.name == "kNodesUnreachable" || finding.name == "kIsolated") return std::move(finding.nodes);
+    if (finding.id == FindingId::kNodesUnreachable || finding.id == FindingId::kIsolated)
+      return std::move(finding.nodes);
   }
   return {};
 }
@@ -111,9 +112,11 @@ std::vector<Diagnosis> Dashboard::own_findings(Now now) const {
   if (services.sentinel != nullptr) {
     std::vector<Diagnosis> converted;
     for (const sentinel::Finding& found : services.sentinel->sentinel().findings(now.mono))
-      converted.push_back({std::string(found.name),
-                           found.is_critical ? Severity::kCritical : Severity::kWarning, found.text,
-                           found.fix});
+      converted.push_back({found.id,
+                           found.text,
+                           found.fix,
+                           {},
+                           found.is_critical ? Severity::kCritical : Severity::kWarning});
     return order_by_cause(std::move(converted));
   }
   if (services.cluster == nullptr) return examine(services.process.condition());
@@ -141,7 +144,7 @@ std::string Dashboard::own_summary() const {
   for (const Diagnosis& finding : own_findings(now)) {
     if (summary["findings"].size() == kMaxListed) break;
     summary["findings"].push_back(
-        {{"name", finding.name},
+        {{"name", finding.name()},
          {"severity", severity_name(finding.severity)},
          {"text", finding.text.substr(0, kMaxTextBytes)},
          {"cure", finding.cure.substr(0, kMaxTextBytes)},

@@ -140,7 +140,7 @@ std::string HttpEndpoints::metrics() const {
   }
   std::map<std::string, int> counts;
   for (const Diagnosis& finding : parts_.dashboard.own_findings(now))
-    ++counts[format_labels({{"name", finding.name}, {"severity", severity_name(finding.severity)}})];
+    ++counts[format_labels({{"name", finding.name()}, {"severity", severity_name(finding.severity)}})];
   for (const auto& [labels, count] : counts)
     metrics.add(gauge("skein_doctor_finding"), "The current findings of CLUSTER DOCTOR", count, labels);
   return metrics.text();

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
-#include <skein/cluster/node/diagnosis/doctor.h>
+#include <skein/cluster/node/types/names.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
 #include <skein/server/snapshots/snapshots.h>

@@ -6,7 +6,7 @@
 
 #include <skein/base/checksums.h>
 #include <skein/base/text.h>
-#include <skein/cluster/node/diagnosis/doctor.h>
+#include <skein/cluster/node/types/names.h>
 #include <skein/disk/writable.h>
 #include <skein/scripting/functions.h>
 #include <skein/scripting/shared_libraries.h>

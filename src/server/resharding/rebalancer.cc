@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
-#include <skein/cluster/node/diagnosis/doctor.h>
+#include <skein/cluster/node/types/names.h>
 #include <skein/cluster/topology/slot_ranges.h>
 #include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>

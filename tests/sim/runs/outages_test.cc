@@ -16,7 +16,7 @@ void expect_finding_everywhere(Sim& sim, std::string_view name, std::size_t coun
   for (const auto& host : sim.hosts()) {
     if (!host->is_running()) continue;
     auto findings = host->node().views.doctor_report(host->now()).findings;
-    std::erase_if(findings, [&](const Diagnosis& finding) { return finding.name != name; });
+    std::erase_if(findings, [&](const Diagnosis& finding) { return finding.name() != name; });
     const std::string text = format_findings(findings);
     EXPECT_EQ(findings.size(), count) << host->ip() << ": " << text;
     for (const std::string& part : parts) EXPECT_THAT(text, testing::HasSubstr(part)) << host->ip();

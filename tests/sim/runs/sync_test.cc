@@ -16,7 +16,7 @@ constexpr std::uint64_t kSyncSeedsInCi = 150;
 std::string finding_at(const Host& host, std::string_view name) {
   std::string text;
   for (const auto& finding : host.node().views.doctor_report(host.now()).findings) {
-    if (finding.name == name) text += finding.text + " " + finding.cure;
+    if (finding.name() == name) text += finding.text + " " + finding.cure;
   }
   return text;
 }

@@ -380,7 +380,7 @@ std::vector<std::string> SentinelWorld::findings(std::size_t sentinel) {
   std::vector<std::string> names;
   for (const auto& finding :
        sentinel::examine(*one.process->shards()[0], one.process->periods(), now_of(one).mono))
-    names.emplace_back(finding.name);
+    names.emplace_back(finding.name());
   return names;
 }
 

@@ -2,16 +2,12 @@
 
 #include <gtest/gtest.h>
 
-#include <fstream>
-
-#include "source_root.h"
-
 namespace skein {
 namespace {
 
 // Each character of `nodes` stands for one node.
 Diagnosis finding_about(const char* name, Severity severity, std::string_view nodes) {
-  Diagnosis found{name, severity, "text", std::string("fix ") + name};
+  Diagnosis found{doctor::find_finding(name).value(), "text", std::string("fix ") + name, {}, severity};
   for (const char node : nodes)
     found.nodes.push_back(NodeId::parse(std::string(NodeId::kSize, node)).value());
   return found;
@@ -20,7 +16,7 @@ Diagnosis finding_about(const char* name, Severity severity, std::string_view no
 std::string outline_causes(const std::vector<Diagnosis>& findings) {
   std::string text;
   for (const Diagnosis& finding : order_by_cause(findings))
-    text += (finding.caused_by ? " >" : " ") + finding.name;
+    text += (finding.caused_by ? " >" : " ") + std::string(finding.name());
   return text;
 }
 
@@ -60,9 +56,9 @@ TEST(Causes, ARejectedNodeDoesNotHideADeadOne) {
 
 TEST(Causes, AQuotedFaultHasTheKeyOfTheOriginalUnlessItsNameIsUnknown) {
   Diagnosis quoted = finding_about("kOtherNodeFault", Severity::kWarning, "a");
-  const Viewpoint other{.self = finding_about("", Severity::kNotice, "b").nodes[0]};
+  const Viewpoint other{.self = finding_about("kLoading", Severity::kNotice, "b").nodes[0]};
   const Diagnosis own = finding_about("kDiskFull", Severity::kWarning, "");
-  quoted.quoted_name = own.name;
+  quoted.quoted_name = own.name();
   EXPECT_EQ(order_by_cause({quoted}, other)[0].key, order_by_cause({own}, {.self = quoted.nodes[0]})[0].key);
   EXPECT_NE(order_by_cause({quoted}, other)[0].key, order_by_cause({own}, other)[0].key);
   quoted.quoted_name = "kFromALaterRelease";
@@ -74,19 +70,6 @@ TEST(Causes, OnlySharedNamesGetClusterApply) {
   const std::string adapted = "CLUSTER APPLY CONFIG SET save, CONFIG SET hz 1; CLUSTER APPLY ACL SETUSER app";
   EXPECT_EQ(adapt_to_shared_names("CONFIG SET save, CONFIG SET hz 1; ACL SETUSER app", is_shared), adapted);
   EXPECT_EQ(adapt_to_shared_names(adapted, is_shared), adapted);
-}
-
-TEST(Causes, EveryDocumentedFindingHasATitle) {
-  std::ifstream manual(std::string(kSourceRoot) + "/docs/reference/doctor.md");
-  int documented = 0;
-  for (std::string line; std::getline(manual, line);) {
-    if (!line.starts_with("### k") && !line.starts_with("| `k")) continue;
-    const std::size_t start = line.find('k');
-    const std::string name = line.substr(start, line.find('`', start) - start);
-    EXPECT_NE(finding_title(name), name);
-    ++documented;
-  }
-  EXPECT_GT(documented, 100);
 }
 
 }  // namespace

@@ -3,11 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <fstream>
 #include <functional>
 #include <iterator>
-
-#include "source_root.h"
 
 namespace skein {
 namespace {
@@ -136,7 +133,7 @@ const std::vector<Sick>& all_that_is_known() {
 
 std::vector<std::string> names(const NodeCondition& node) {
   std::vector<std::string> names;
-  for (const Diagnosis& finding : examine(node)) names.push_back(finding.name);
+  for (const Diagnosis& finding : examine(node)) names.emplace_back(finding.name());
   return names;
 }
 
@@ -152,16 +149,7 @@ TEST(NodeCondition, AFullDiskTellsWhatAKillWouldLose) {
   EXPECT_THAT(format_report(node), HasSubstr("it lacks 2041 bytes of acknowledged writes"));
 }
 
-// The part of docs/reference/doctor.md that has findings of this severity.
-std::string manual_of(Severity severity) {
-  std::ifstream file(std::string(kSourceRoot) + "/docs/reference/doctor.md");
-  const std::string manual{std::istreambuf_iterator<char>(file), {}};
-  constexpr std::string_view kHeadings[] = {"\n## Critical\n", "\n## Warnings\n", "\n## Notices\n"};
-  const auto from = manual.find(kHeadings[static_cast<std::size_t>(severity)]);
-  return manual.substr(from, manual.find("\n## ", from + 1) - from);
-}
-
-TEST(NodeCondition, WhatIsWrongIsOneFindingWithItsCureAndItsPageInTheManual) {
+TEST(NodeCondition, WhatIsWrongIsOneFindingWithItsCure) {
   for (const Sick& sick : all_that_is_known()) {
     NodeCondition node;
     sick.spoil(node);
@@ -169,7 +157,6 @@ TEST(NodeCondition, WhatIsWrongIsOneFindingWithItsCureAndItsPageInTheManual) {
     for (const Diagnosis& finding : examine(node)) {
       EXPECT_FALSE(finding.text.empty()) << sick.finding;
       EXPECT_FALSE(finding.cure.empty()) << sick.finding;
-      EXPECT_THAT(manual_of(finding.severity), HasSubstr("\n### " + sick.finding + "\n"));
     }
   }
 }

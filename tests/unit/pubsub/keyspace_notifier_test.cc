@@ -70,7 +70,7 @@ TEST_F(KeyspaceNotifierTest, EveryEventButARecountHasAName) {
   notices_.set(kEveryClass);
   for (int i = 0; i <= static_cast<int>(KeyEvent::kKeymiss); ++i) {
     const auto event = static_cast<KeyEvent>(i);
-    const std::size_t wanted = event == KeyEvent::kRecounted ? 0 : 2;
+    const std::size_t wanted = event == KeyEvent::kRecounted || event == KeyEvent::kGroupChanged ? 0 : 2;
     EXPECT_EQ(told(event).size(), wanted) << i;
   }
 }

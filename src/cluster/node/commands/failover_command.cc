@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include <skein/base/text.h>
-#include <skein/cluster/node/diagnosis/doctor.h>
+#include <skein/cluster/node/types/names.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
 #include "commands/refusals.h"

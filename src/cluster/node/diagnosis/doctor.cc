@@ -122,73 +122,12 @@ milliseconds silence(const Patient& p, NodeIndex index) {
 Findings collect(std::span<const Examination> examinations, const Patient& patient) {
   Findings all;
   for (const Examination examination : examinations) {
-    for (Finding& finding : examination(patient)) all.push_back(std::move(finding));
+    for (Diagnosis& finding : examination(patient)) all.push_back(std::move(finding));
   }
   return all;
 }
 
 }  // namespace doctor
-
-std::string_view ailment_name(Ailment ailment) {
-  switch (ailment) {
-    case Ailment::kStateFail: return "kStateFail";
-    case Ailment::kMinority: return "kMinority";
-    case Ailment::kNotFormed: return "kNotFormed";
-    case Ailment::kSlotsWithoutOwner: return "kSlotsWithoutOwner";
-    case Ailment::kFailedPrimary: return "kFailedPrimary";
-    case Ailment::kHoldingBack: return "kHoldingBack";
-    case Ailment::kNoWriteLease: return "kNoWriteLease";
-    case Ailment::kDuplicateId: return "kDuplicateId";
-    case Ailment::kSourceNat: return "kSourceNat";
-    case Ailment::kBusPortClosed: return "kBusPortClosed";
-    case Ailment::kOwnBusPortClosed: return "kOwnBusPortClosed";
-    case Ailment::kUnansweredMeet: return "kUnansweredMeet";
-    case Ailment::kAddressUnknown: return "kAddressUnknown";
-    case Ailment::kLoopbackAnnounced: return "kLoopbackAnnounced";
-    case Ailment::kAnnouncedNameIsNoAddress: return "kAnnouncedNameIsNoAddress";
-    case Ailment::kSuspected: return "kSuspected";
-    case Ailment::kPrimaryLinkDown: return "kPrimaryLinkDown";
-    case Ailment::kReplicaWithoutData: return "kReplicaWithoutData";
-    case Ailment::kReplicaLags: return "kReplicaLags";
-    case Ailment::kReplicasNotInSync: return "kReplicasNotInSync";
-    case Ailment::kOpenSlots: return "kOpenSlots";
-    case Ailment::kOpenSlotsElsewhere: return "kOpenSlotsElsewhere";
-    case Ailment::kEqualEpochs: return "kEqualEpochs";
-    case Ailment::kForgetDeferred: return "kForgetDeferred";
-    case Ailment::kNoReplica: return "kNoReplica";
-    case Ailment::kShardOnOneHost: return "kShardOnOneHost";
-    case Ailment::kSameHost: return "kSameHost";
-    case Ailment::kShardInOneZone: return "kShardInOneZone";
-    case Ailment::kMajorityOnOneHost: return "kMajorityOnOneHost";
-    case Ailment::kTooFewPrimaries: return "kTooFewPrimaries";
-    case Ailment::kFailedNodeKnown: return "kFailedNodeKnown";
-    case Ailment::kNoFunctions: return "kNoFunctions";
-    case Ailment::kGroupNeedsEveryReplica: return "kGroupNeedsEveryReplica";
-    case Ailment::kNodeTimeoutLow: return "kNodeTimeoutLow";
-  }
-  return "";
-}
-
-Severity severity_of(Ailment ailment) {
-  switch (ailment) {
-    case Ailment::kStateFail:
-    case Ailment::kMinority:
-    case Ailment::kNotFormed:
-    case Ailment::kSlotsWithoutOwner:
-    case Ailment::kFailedPrimary:
-    case Ailment::kHoldingBack:
-    case Ailment::kNoWriteLease:
-    case Ailment::kDuplicateId: return Severity::kCritical;
-    case Ailment::kSameHost:
-    case Ailment::kShardInOneZone:
-    case Ailment::kTooFewPrimaries:
-    case Ailment::kFailedNodeKnown:
-    case Ailment::kNoFunctions:
-    case Ailment::kGroupNeedsEveryReplica:
-    case Ailment::kNodeTimeoutLow: return Severity::kNotice;
-    default: return Severity::kWarning;
-  }
-}
 
 std::vector<NodeIndex> find_primaries_with_functions(const Topology& topology, const HealthTable& health) {
   std::vector<NodeIndex> found;
@@ -208,19 +147,6 @@ std::vector<NodeId> ids_of(const Topology& topology, std::span<const NodeIndex> 
   return ids;
 }
 
-std::string name_node(const Node& node) {
-  if (!node.address.is_known()) return fmt::format("{} (address unknown)", node.id.view().substr(0, 8));
-  return fmt::format("{}:{} ({})", node.address.ip, node.address.port, node.id.view().substr(0, 8));
-}
-
-std::string describe_slots(const SlotBitmap& slots) {
-  const SlotRuns runs(slots.wire());
-  return doctor::list(runs.ranges(), [](const auto& range) {
-    return range.first == range.second ? std::to_string(range.first.value)
-                                       : fmt::format("{}-{}", range.first.value, range.second.value);
-  });
-}
-
 namespace {
 
 // A cure names base ports, which speak TLS then. The operator's certificates are not known here.
@@ -232,19 +158,17 @@ void ask_for_tls(std::string& cure) {
 
 }  // namespace
 
-std::vector<Finding> examine_bus_ports(const Patient& patient) { return doctor::examine_ports(patient); }
+std::vector<Diagnosis> examine_bus_ports(const Patient& patient) { return doctor::examine_ports(patient); }
 
-std::vector<Finding> examine(const Patient& patient) {
+std::vector<Diagnosis> examine(const Patient& patient) {
   auto all = doctor::examine_service(patient);
   for (auto* part : {doctor::examine_data, doctor::examine_reach}) {
-    for (Finding& finding : part(patient)) all.push_back(std::move(finding));
+    for (Diagnosis& finding : part(patient)) all.push_back(std::move(finding));
   }
   if (patient.settings.is_group()) doctor::adapt_to_group(patient, all);
   if (patient.topology.self().address.port_is_tls) {
-    for (Finding& finding : all) ask_for_tls(finding.cure);
+    for (Diagnosis& finding : all) ask_for_tls(finding.cure);
   }
-  std::stable_sort(all.begin(), all.end(),
-                   [](const Finding& a, const Finding& b) { return a.ailment < b.ailment; });
   return all;
 }
 

@@ -28,7 +28,7 @@ Findings own_primary_link(const Patient& p) {
   if (!self.is_replica()) return {};
   if (self.primary.is_none()) {
     return {
-        {Ailment::kPrimaryLinkDown, "this replica does not know its primary",
+        {FindingId::kPrimaryLinkDown, "this replica does not know its primary",
          p.settings.is_group()
              ? "start the other nodes. If they have a primary with the data, run CLUSTER RESET HARD here, which deletes the keys, and then CLUSTER BOOTSTRAP COMMIT"
              : "CLUSTER REPLICATE <id of a primary>, which replaces the keys here: back them up first if no other node has them"}};
@@ -64,7 +64,8 @@ Findings own_primary_link(const Patient& p) {
         "fix the reported error: a full disk here, data of a type that this node does not support, or "
         "different rename-command settings. The sync is retried automatically; INFO replication shows when";
   }
-  return {{Ailment::kPrimaryLinkDown, std::move(text), std::move(cure), kNoNode, {kSelf, self.primary}}};
+  return {{FindingId::kPrimaryLinkDown, std::move(text), std::move(cure),
+           ids_of(p.topology, Nodes{kSelf, self.primary})}};
 }
 
 Findings replicas_without_data(const Patient& p) {
@@ -77,12 +78,12 @@ Findings replicas_without_data(const Patient& p) {
            p.now - p.health.at(index).in_step_at > kShortLag;  // what it says of itself may be older
   });
   if (empty.empty()) return {};
-  return {{Ailment::kReplicaWithoutData,
+  return {{FindingId::kReplicaWithoutData,
            fmt::format("{} report having none of their primary's data: they cannot be promoted",
                        list_nodes(p, empty)),
            "none during the first full sync (master_sync_in_progress in their INFO replication); otherwise "
            "check their logs, and that masterauth matches the primary's requirepass",
-           kNoNode, empty}};
+           ids_of(p.topology, empty)}};
 }
 
 // By what its packets and its primary's say: their offsets are those of one stream.
@@ -100,7 +101,7 @@ Findings lagging_replicas(const Patient& p) {
     const nanoseconds lag = p.now - heard.in_step_at;
     if (behind <= 0 || lag <= std::max<nanoseconds>(kShortLag, p.settings.node_timeout)) return;
     found.push_back(
-        {Ailment::kReplicaLags,
+        {FindingId::kReplicaLags,
          fmt::format("replica {} is behind its primary {}: it lacks {} bytes, written up to {} ago, which a "
                      "failover to it would lose",
                      name_node(node), name_node(primary), behind, span_text(lag)),
@@ -108,7 +109,7 @@ Findings lagging_replicas(const Patient& p) {
              "{} INFO replication: check that master_link_status is up, and look for a stopped process, a "
              "full disk or a slow network",
              cli_at(node)),
-         index});
+         about(p, index)});
   });
   return found;
 }
@@ -123,7 +124,7 @@ Findings missing_links(const Patient& p) {
   const std::size_t in_sync = *p.data.replicas_in_sync;
   if (in_sync + p.data.replicas_syncing >= replicas.size()) return {};
   return {
-      {Ailment::kReplicasNotInSync,
+      {FindingId::kReplicasNotInSync,
        fmt::format("{} of {} replicas of this primary are in sync{}. Its replicas: {}", in_sync,
                    replicas.size(), in_sync == 0 ? ", so new writes exist only on this node" : "",
                    list_nodes(p, replicas)),
@@ -165,7 +166,7 @@ Findings no_replica(const Patient& p) {
   for (const auto& [kind, group] : groups) {
     if (!kind.first) {
       found.push_back(
-          {Ailment::kNoReplica,
+          {FindingId::kNoReplica,
            fmt::format(
                "primaries with no replica: {}. If one fails, its slots are down; if its disk fails, its keys are lost",
                list_nodes(p, group.primaries)),
@@ -173,7 +174,7 @@ Findings no_replica(const Patient& p) {
                ? "start an empty node with the same cluster-seeds for each of them. It becomes a replica by itself"
                : list(group.primaries, add_node, "; ")});
     } else {
-      found.push_back({Ailment::kNoReplica,
+      found.push_back({FindingId::kNoReplica,
                        fmt::format("primaries with no replica that could take over: {}. Their replicas are "
                                    "down or have cluster-replica-no-failover yes",
                                    list_nodes(p, group.primaries)),
@@ -181,7 +182,7 @@ Findings no_replica(const Patient& p) {
                            ? "start the replicas, or CONFIG SET cluster-replica-no-failover no there"
                            : "start the replicas, or add new ones"});
     }
-    found.back().nodes = group.lost;
+    found.back().nodes = ids_of(p.topology, group.lost);
   }
   return found;
 }
@@ -203,7 +204,7 @@ Findings open_slots(const Patient& p) {
     });
   }
   return {
-      {Ailment::kOpenSlots,
+      {FindingId::kOpenSlots,
        fmt::format(
            "slots are open at this node: {}. Unless resharding is running, a migration was interrupted",
            fmt::join(parts, "; ")),
@@ -244,7 +245,7 @@ Findings open_slots_elsewhere(const Patient& p) {
   }
   if (parts.empty()) return {};
   return {
-      {Ailment::kOpenSlotsElsewhere,
+      {FindingId::kOpenSlotsElsewhere,
        fmt::format("a slot migration has been stalled for {}: {}", span_text(since),
                    list(
                        parts, [](const std::string& part) { return part; }, "; ")),
@@ -258,7 +259,7 @@ Findings no_functions(const Patient& p) {
   const Nodes others = find_primaries_with_functions(p.topology, p.health);
   if (others.empty()) return {};
   return {
-      {Ailment::kNoFunctions,
+      {FindingId::kNoFunctions,
        fmt::format("FCALL fails on this shard: it has no function libraries, unlike {}",
                    list_nodes(p, others)),
        fmt::format("FUNCTION LOAD them here; {} FUNCTION LIST WITHCODE shows them. If an automatic copy has "

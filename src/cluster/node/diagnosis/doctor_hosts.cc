@@ -58,14 +58,14 @@ Nodes working_primaries(const Patient& p) {
   return nodes_that(p, [](NodeIndex, const Node& node) { return node.is_voter() && !node.has_failed(); });
 }
 
-std::optional<Finding> acceptors_in_one(const Patient& p, const FailureDomains& domains) {
+std::optional<Diagnosis> acceptors_in_one(const Patient& p, const FailureDomains& domains) {
   const std::size_t total = p.quorum->acceptors.size();
   if (total < 3 || domains.count() < 2) return std::nullopt;
   const Nodes there = domains.find_majority(
       nodes_that(p, [&](NodeIndex, const Node& node) { return p.quorum->has_acceptor(node.id); }), total);
   if (there.empty()) return std::nullopt;
-  return Finding{
-      Ailment::kMajorityOnOneHost,
+  return Diagnosis{
+      FindingId::kMajorityOnOneHost,
       fmt::format("{} of this shard's {} acceptors are {} {}; if that {} fails, the shard stops: {}",
                   there.size(), total, domains.preposition(), domains.of(there.front()), domains.kind(),
                   list_nodes(p, there)),
@@ -74,15 +74,15 @@ std::optional<Finding> acceptors_in_one(const Patient& p, const FailureDomains& 
           domains.kind(), domains.preposition())};
 }
 
-std::optional<Finding> majority_in_one(const Patient& p, const FailureDomains& domains) {
+std::optional<Diagnosis> majority_in_one(const Patient& p, const FailureDomains& domains) {
   if (p.quorum != nullptr) return acceptors_in_one(p, domains);
   const Nodes voters = working_primaries(p);
   // With two domains, one always has half of the primaries or more.
   if (domains.count() < 3 || voters.size() < kFewestPrimaries) return std::nullopt;
   const Nodes there = domains.find_majority(voters, voters.size());
   if (there.empty()) return std::nullopt;
-  return Finding{
-      Ailment::kMajorityOnOneHost,
+  return Diagnosis{
+      FindingId::kMajorityOnOneHost,
       fmt::format("{} of {} primaries with slots are {} {}; if that {} fails, nothing can fail over: {}",
                   there.size(), voters.size(), domains.preposition(), domains.of(there.front()),
                   domains.kind(), list_nodes(p, there)),
@@ -136,25 +136,25 @@ Findings shared_hosts(const Patient& p) {
   };
   Findings found;
   if (!on_one_host.empty() && hosts.count() > 1) {
-    found.push_back({Ailment::kShardOnOneHost, describe(on_one_host, hosts), spreading_advice(p), kNoNode,
-                     find_lost(on_one_host)});
-    found.push_back({Ailment::kSameHost,
+    found.push_back({FindingId::kShardOnOneHost, describe(on_one_host, hosts), spreading_advice(p),
+                     ids_of(p.topology, find_lost(on_one_host))});
+    found.push_back({FindingId::kSameHost,
                      fmt::format("all replicas are on their primary's host: {}", list_nodes(p, on_one_host)),
                      "use CLUSTER REPLICATE to swap the primaries of replicas on different hosts. "
                      "A moved replica discards its copy, so both primaries must be healthy"});
   } else if (!on_one_host.empty() && !p.settings.host_name.empty()) {
     // Without host names, a cluster on one machine is usually meant for development.
-    found.push_back({Ailment::kSameHost, fmt::format("all nodes are on the host {}", hosts.of(kSelf)),
+    found.push_back({FindingId::kSameHost, fmt::format("all nodes are on the host {}", hosts.of(kSelf)),
                      "spread the nodes over at least three hosts"});
   }
   if (!in_one_zone.empty())
-    found.push_back({Ailment::kShardInOneZone, describe(in_one_zone, zones),
-                     "move one of the replicas to another zone, or add a replica there", kNoNode,
-                     find_lost(in_one_zone)});
+    found.push_back({FindingId::kShardInOneZone, describe(in_one_zone, zones),
+                     "move one of the replicas to another zone, or add a replica there",
+                     ids_of(p.topology, find_lost(in_one_zone))});
   auto majority = majority_in_one(p, hosts);
   if (!majority) majority = majority_in_one(p, zones);
   if (majority) {
-    majority->nodes = silent;  // Votes move to the remaining hosts when a node fails.
+    majority->nodes = ids_of(p.topology, silent);  // Votes move to the remaining hosts when a node fails.
     found.push_back(std::move(*majority));
   }
   return found;

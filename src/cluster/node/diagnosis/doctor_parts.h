@@ -14,7 +14,7 @@
 
 namespace skein::doctor {
 
-using Findings = std::vector<Finding>;
+using Findings = std::vector<Diagnosis>;
 using Nodes = std::vector<NodeIndex>;
 
 // doctor_service.cc: what stops the service, or will. doctor_data.cc: replicas, and slots on their way.
@@ -27,6 +27,11 @@ using Nodes = std::vector<NodeIndex>;
 [[nodiscard]] Findings shared_hosts(const Patient& p);
 // doctor_group.cc: rewords, removes and adds findings for a replica group.
 void adapt_to_group(const Patient& p, Findings& findings);
+
+// Returns the ID of `node`, or nothing if it is none.
+[[nodiscard]] inline std::vector<NodeId> about(const Patient& p, NodeIndex node) {
+  return node.is_none() ? std::vector<NodeId>{} : std::vector{p.topology.node(node).id};
+}
 
 using Examination = Findings (*)(const Patient&);
 [[nodiscard]] Findings collect(std::span<const Examination> examinations, const Patient& patient);
@@ -67,20 +72,6 @@ struct VotersAway {
 [[nodiscard]] std::string failover_advice(const Patient& p, NodeIndex primary);
 // For how long an answer has been due.
 [[nodiscard]] milliseconds silence(const Patient& p, NodeIndex index);
-
-// A list in a finding names so many and counts the rest.
-inline constexpr std::size_t kNamed = 6;
-
-template <typename Items, typename Show>
-std::string list(const Items& items, Show&& show, std::string_view between = ", ") {
-  std::string text;
-  std::size_t named = 0;
-  for (const auto& item : items) {
-    if (named == kNamed) return fmt::format("{} and {} more", text, items.size() - named);
-    fmt::format_to(std::back_inserter(text), "{}{}", named++ == 0 ? "" : between, show(item));
-  }
-  return text;
-}
 
 template <typename Wanted>
 Nodes nodes_that(const Patient& p, Wanted&& wanted) {

@@ -26,7 +26,7 @@ Findings duplicate_ids(const Patient& p) {
   for (const TwinSighting& twin : p.twins) {
     if (p.now - twin.at > kMemory) continue;
     found.push_back(
-        {Ailment::kDuplicateId,
+        {FindingId::kDuplicateId,
          fmt::format(
              "node ID {} answers at both {} and {} (last seen {} ago): either nodes.conf was copied, or one "
              "node has two addresses",
@@ -79,15 +79,15 @@ bool others_hear(const Patient& p, NodeIndex silent) {
 }
 
 // A node that really has moved answers at its new address within moments.
-std::optional<Finding> source_nat(const Patient& p, NodeIndex index) {
+std::optional<Diagnosis> source_nat(const Patient& p, NodeIndex index) {
   constexpr seconds kTimeToAnswer{2};
   const NodeHealth& health = p.health.at(index);
   const auto& source = health.unverified_source;
   if (!source || health.answered_at.empty() || !is_heard(p, index) ||
       health.data_received - source->since < kTimeToAnswer)
     return std::nullopt;
-  return Finding{
-      Ailment::kSourceNat,
+  return Diagnosis{
+      FindingId::kSourceNat,
       fmt::format(
           "node {} has answered at {}, but its connections come from {}, where it does not answer, as "
           "happens behind source NAT or a proxy. It announces no address, so nodes and clients are sent there",
@@ -96,7 +96,7 @@ std::optional<Finding> source_nat(const Patient& p, NodeIndex index) {
           "on that node: CONFIG SET cluster-announce-ip {}, then CONFIG REWRITE. If it has moved to {}, "
           "open its bus port there instead",
           health.answered_at, source->ip),
-      index};
+      about(p, index)};
 }
 
 Findings closed_bus_ports(const Patient& p) {
@@ -114,19 +114,19 @@ Findings closed_bus_ports(const Patient& p) {
         health.data_received > alone_since && p.now - health.data_received < p.settings.node_timeout;
     if (speaks) {
       found.push_back(
-          {Ailment::kBusPortClosed,
+          {FindingId::kBusPortClosed,
            fmt::format("{} sends packets, but connecting to its bus port {}:{} has failed for {}",
                        name_node(node), node.address.ip, node.address.bus_port, span_text(silent)),
-           firewall_cure(node), index});
+           firewall_cure(node), about(p, index)});
     } else if (silent > 2 * p.settings.node_timeout && others_hear(p, index) && !health.hearsay) {
       // Names that somebody has made up are no members.
       found.push_back(
-          {Ailment::kBusPortClosed,
+          {FindingId::kBusPortClosed,
            fmt::format("connecting to the bus port {}:{} of {} has failed for {}, but the other {} do not "
                        "report the node as failing",
                        node.address.ip, node.address.bus_port, name_node(node), span_text(silent),
                        p.quorum != nullptr ? "acceptors" : "primaries"),
-           firewall_cure(node), index});
+           firewall_cure(node), about(p, index)});
     }
   });
   return found;
@@ -143,10 +143,10 @@ Findings own_bus_port_closed(const Patient& p) {
   });
   if (connected == 0 || inbound > 0) return {};
   const Node& self = p.topology.self();
-  return {{Ailment::kOwnBusPortClosed,
+  return {{FindingId::kOwnBusPortClosed,
            fmt::format("{} members answer, but none has a connection to this node's bus port {}:{}",
                        connected, self.address.ip, self.address.bus_port),
-           firewall_cure(self), kSelf}};
+           firewall_cure(self), about(p, kSelf)}};
 }
 
 Findings unanswered_meets(const Patient& p) {
@@ -158,7 +158,7 @@ Findings unanswered_meets(const Patient& p) {
     });
     if (p.now - lost.at > kMemory || !there.empty()) continue;
     found.push_back(
-        {Ailment::kUnansweredMeet,
+        {FindingId::kUnansweredMeet,
          fmt::format("a handshake with {}:{} ended {} ago without an answer: {} bus port {}", at.ip, at.port,
                      span_text(p.now - lost.at),
                      lost.connected ? "the connection was accepted, but no cluster bus reply came from"
@@ -193,7 +193,7 @@ Findings unknown_addresses(const Patient& p) {
     if (node.slot_count == 0 && !is_heard(p, index))
       cure +=
           "; if this ID is gone for good, with any writes that only it had: " + forget_everywhere(p, node);
-    found.push_back({Ailment::kAddressUnknown,
+    found.push_back({FindingId::kAddressUnknown,
                      fmt::format("the address of {} is unknown: another node answered at its last address",
                                  node.id.view()),
                      std::move(cure)});
@@ -211,7 +211,7 @@ Findings loopback_announced(const Patient& p) {
   });
   if (local.empty() || remote.empty()) return {};
   return {
-      {Ailment::kLoopbackAnnounced,
+      {FindingId::kLoopbackAnnounced,
        fmt::format(
            "{} announce a loopback address in a multi-host cluster: remote clients are redirected to their "
            "own machine",
@@ -221,7 +221,7 @@ Findings loopback_announced(const Patient& p) {
 
 Findings bad_announced_name(const Patient& p) {
   if (p.settings.announce_ip.empty() || is_host(p.settings.announce_ip)) return {};
-  return {{Ailment::kAnnouncedNameIsNoAddress,
+  return {{FindingId::kAnnouncedNameIsNoAddress,
            fmt::format(
                "cluster-announce-ip is \"{}\", which is neither an IP address nor a host name of at most {} "
                "bytes: it is not announced",
@@ -235,7 +235,7 @@ Findings suspected(const Patient& p) {
     if (!node.is_suspected() || !is_settled(node) || p.health.at(index).hearsay) return;
     const std::size_t reports = count_reports(p, index);
     found.push_back(
-        {Ailment::kSuspected,
+        {FindingId::kSuspected,
          fmt::format("{} has not answered for {}; {} other {} also report this, and {} must agree to "
                      "mark it FAIL",
                      name_node(node), span_text(silence(p, index)), reports,
@@ -244,7 +244,7 @@ Findings suspected(const Patient& p) {
                      node.address.ip, node.address.bus_port,
                      p.settings.is_group() ? "list its new address in cluster-seeds"
                                            : "CLUSTER MEET <new ip> <port>"),
-         index});
+         about(p, index)});
   });
   return found;
 }

@@ -38,14 +38,14 @@ Findings state_fail(const Patient& p) {
   if (p.holding_back) why.push_back("this primary restarted with missing data and refuses clients");
   if (why.empty() && !p.recovery_wait.cause.empty()) {
     return {
-        {Ailment::kStateFail,
+        {FindingId::kStateFail,
          "cluster_state is fail: this primary has restarted, and is checking whether a replica has newer data: " +
              p.recovery_wait.cause,
          p.recovery_wait.fix}};
   }
   if (why.empty()) {
     return {
-        {Ailment::kStateFail,
+        {FindingId::kStateFail,
          "cluster_state is fail: after starting or rejoining, a primary waits briefly for configuration updates",
          "none: service resumes automatically after 2 to 5 s"}};
   }
@@ -53,7 +53,7 @@ Findings state_fail(const Patient& p) {
   if (lacks_slots_only) {
     cure += "; CONFIG SET cluster-require-full-coverage no serves the other slots meanwhile";
   }
-  return {{Ailment::kStateFail, fmt::format("cluster_state is fail: {}", fmt::join(why, ", ")), cure}};
+  return {{FindingId::kStateFail, fmt::format("cluster_state is fail: {}", fmt::join(why, ", ")), cure}};
 }
 
 Findings minority(const Patient& p) {
@@ -67,7 +67,7 @@ Findings minority(const Patient& p) {
         "they are stopped for good: CLUSTER FAILOVER TAKEOVER at one replica of each, the one with the newest data. "
         "Writes that it lacks are lost. Offsets in INFO replication are comparable only if master_replid is the same";
   }
-  return {{Ailment::kMinority,
+  return {{FindingId::kMinority,
            fmt::format("only {} of {} primaries with slots are reachable, {} are needed; unreachable: {}",
                        gone.voters - gone.away.size(), gone.voters, gone.needed(), list_nodes(p, gone.away)),
            std::move(cure)}};
@@ -76,7 +76,7 @@ Findings minority(const Patient& p) {
 // A node that waits may already own all slots, if it has loaded the dump of a standalone server.
 Findings cluster_not_formed(const Patient& p) {
   if (p.not_formed == nullptr) return {};
-  return {{Ailment::kNotFormed,
+  return {{FindingId::kNotFormed,
            fmt::format("the {} is not formed yet: {}", p.settings.kind_name(), p.not_formed->reason),
            p.not_formed->cure}};
 }
@@ -91,7 +91,7 @@ Findings slots_without_owner(const Patient& p) {
   if (unowned.empty()) return {};
   if (unowned.count() == kSlotCount && p.topology.node_count() == 1) {
     return {
-        {Ailment::kSlotsWithoutOwner,
+        {FindingId::kSlotsWithoutOwner,
          "this node is in no cluster yet: it knows no other node and no slot has an owner",
          fmt::format(
              "redis-cli --cluster create {} <other nodes> --cluster-replicas 1, or --cluster add-node {} <a node "
@@ -104,7 +104,7 @@ Findings slots_without_owner(const Patient& p) {
   // and then met its old cluster with a higher epoch, every shard would resync from it.
   if (p.topology.node_count() == 1) {
     return {
-        {Ailment::kSlotsWithoutOwner,
+        {FindingId::kSlotsWithoutOwner,
          text + "; this node knows no other node, and may have lost its nodes.conf",
          fmt::format(
              "if it was in a cluster, do not assign slots or introduce it yet: its claims could make the other "
@@ -118,7 +118,7 @@ Findings slots_without_owner(const Patient& p) {
   const Nodes orphans =
       nodes_that(p, [](NodeIndex, const Node& n) { return n.is_replica() && n.primary.is_none(); });
   if (!orphans.empty()) {
-    return {{Ailment::kSlotsWithoutOwner,
+    return {{FindingId::kSlotsWithoutOwner,
              fmt::format("{}; their keys may be at {}, replicas of primaries that are unknown here", text,
                          list_nodes(p, orphans)),
              fmt::format("{} CLUSTER DOCTOR first; assigning the slots now would delete those keys",
@@ -131,14 +131,14 @@ Findings slots_without_owner(const Patient& p) {
   if (!unheard.empty()) {
     const std::string names = list_nodes(p, unheard);
     unheard.push_back(kSelf);
-    return {{Ailment::kSlotsWithoutOwner,
+    return {{FindingId::kSlotsWithoutOwner,
              fmt::format("{}; they may belong to a node that does not answer here: {}", text, names),
              "start those nodes or fix the network, or CLUSTER FORGET those whose files are lost; then check "
              "again. Assigning the slots now would make their owner delete its keys",
-             kNoNode, unheard}};
+             ids_of(p.topology, unheard)}};
   }
   return {
-      {Ailment::kSlotsWithoutOwner, text,
+      {FindingId::kSlotsWithoutOwner, text,
        fmt::format(
            "redis-cli --cluster fix {}, which asks every primary for the slots and their keys first. "
            "Before that, make sure that CLUSTER NODES lists every primary: one that joins later can lose its keys",
@@ -161,7 +161,7 @@ Findings failed_primaries(const Patient& p) {
             ? "; none of its replicas is up"
             : fmt::format("; its replicas {} are up; their logs and CLUSTER DOCTOR show why none took over",
                           list_nodes(p, successors));
-    found.push_back({Ailment::kFailedPrimary, head + replicas, failover_advice(p, index), index});
+    found.push_back({FindingId::kFailedPrimary, head + replicas, failover_advice(p, index), about(p, index)});
   }
   return found;
 }
@@ -175,7 +175,7 @@ Findings holding_back(const Patient& p) {
                                : "this primary has started without its data and refuses clients";
   const WaitText& wait = p.recovery_wait;
   if (with_data.empty() && !p.has_old_data) {
-    return {{Ailment::kHoldingBack,
+    return {{FindingId::kHoldingBack,
              head + ": a replica that has the data may still come back" +
                  (wait.cause.empty() ? "" : "; " + wait.cause),
              fmt::format(
@@ -183,15 +183,15 @@ Findings holding_back(const Patient& p) {
                  "reachable for {}. To use a backup, stop it, restore its RDB file and start it again",
                  span_text(Recovery::long_wait(p.settings.node_timeout)))}};
   }
-  if (!wait.cause.empty()) return {{Ailment::kHoldingBack, head + ": " + wait.cause, wait.fix}};
+  if (!wait.cause.empty()) return {{FindingId::kHoldingBack, head + ": " + wait.cause, wait.fix}};
   if (with_data.empty()) {
-    return {{Ailment::kHoldingBack, head + ": that replica is no longer available",
+    return {{FindingId::kHoldingBack, head + ": that replica is no longer available",
              fmt::format("start the replica. Without it this node serves the older data after {}",
                          span_text(Recovery::long_wait(p.settings.node_timeout)))}};
   }
   const std::string there = cli_at(p.topology.node(with_data.front()));
   return {
-      {Ailment::kHoldingBack,
+      {FindingId::kHoldingBack,
        fmt::format("{}, so that a replica with the data can take over: {}", head, list_nodes(p, with_data)),
        fmt::format(
            "the failover is automatic once the replicas have loaded their data and most primaries are reachable. If those are stopped for good, and "
@@ -212,7 +212,7 @@ Findings no_majority_beside_the_voted_out(const Patient& p) {
     cure += fmt::format(
         ". Only after checking on its host that a replica is stopped for good, because the writes that it has acknowledged are lost: {}",
         forget_all(p, silent));
-  return {{Ailment::kNoWriteLease,
+  return {{FindingId::kNoWriteLease,
            fmt::format("writes to this primary are blocked: a replica of {} received votes and may have been "
                        "promoted across a partition, and the other reachable primaries are not a majority",
                        list_nodes(p, primaries)),
@@ -223,7 +223,7 @@ Findings no_write_lease(const Patient& p) {
   if (!p.topology.self().is_voter() || p.write_lease_end > p.now || p.holding_back) return {};
   if (!p.voted_out.empty()) return no_majority_beside_the_voted_out(p);
   return {
-      {Ailment::kNoWriteLease,
+      {FindingId::kNoWriteLease,
        "writes to this primary are blocked because a replica may have replaced it: most primaries have not "
        "answered recently, or some of its replicas have not answered since",
        "fix the network or the stalled process, and start replicas that are down. Writes resume once a "
@@ -239,7 +239,7 @@ Findings equal_epochs(const Patient& p) {
   for (const auto& [epoch, nodes] : by_epoch) {
     if (nodes.size() < 2) continue;
     found.push_back(
-        {Ailment::kEqualEpochs,
+        {FindingId::kEqualEpochs,
          fmt::format("{} have the same config epoch {}: conflicting slot claims cannot be resolved",
                      list_nodes(p, nodes), epoch.value),
          fmt::format(
@@ -255,7 +255,7 @@ Findings deferred_forgets(const Patient& p) {
   p.topology.for_each_node([&](NodeIndex index, const Node& node) {
     const auto& deadline = p.health.at(index).forget_deadline;
     if (!deadline || (p.quorum != nullptr && !node.is_voter())) return;
-    found.push_back({Ailment::kForgetDeferred,
+    found.push_back({FindingId::kForgetDeferred,
                      fmt::format("CLUSTER FORGET of {} waits for a replica to take over its {} slots",
                                  name_node(node), node.slot_count),
                      fmt::format("none: the node is forgotten after the failover, or in {} at the latest",
@@ -269,7 +269,7 @@ Findings too_few_primaries(const Patient& p) {
   if (p.quorum != nullptr || p.topology.node_count() == 1 || voters == 0 || voters >= kFewestPrimaries)
     return {};
   return {
-      {Ailment::kTooFewPrimaries,
+      {FindingId::kTooFewPrimaries,
        fmt::format("{} with slots: if one fails, no majority is left, so automatic failover is impossible",
                    voters == 1 ? "only one primary" : "only two primaries"),
        fmt::format(
@@ -283,17 +283,17 @@ Findings failed_nodes_known(const Patient& p) {
     return n.has_failed() && n.slot_count == 0 && is_settled(n) && !is_heard(p, index);
   });
   if (failed.empty()) return {};
-  return {{Ailment::kFailedNodeKnown, fmt::format("failed nodes still listed: {}", list_nodes(p, failed)),
+  return {{FindingId::kFailedNodeKnown, fmt::format("failed nodes still listed: {}", list_nodes(p, failed)),
            fmt::format("start them again, because forgetting a node gives up its copy of the data; {}: {}",
                        failed.size() == 1 ? "if it is gone for good" : "for those that are gone for good",
                        forget_all(p, failed)),
-           kNoNode, failed}};
+           ids_of(p.topology, failed)}};
 }
 
 Findings low_node_timeout(const Patient& p) {
   if (p.settings.node_timeout >= kLowNodeTimeout) return {};
   return {
-      {Ailment::kNodeTimeoutLow,
+      {FindingId::kNodeTimeoutLow,
        fmt::format(
            "cluster-node-timeout is {} ms: a slow command or a machine stall that long triggers a failover",
            p.settings.node_timeout.count()),

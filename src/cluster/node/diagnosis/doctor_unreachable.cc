@@ -44,7 +44,7 @@ std::optional<Diagnosis> examine_unreachable(const Patient& patient) {
   if (silent.empty()) return std::nullopt;
   const Nodes all = nodes_that(patient, [](NodeIndex, const Node& node) { return is_settled(node); });
   const HostNames names(patient.topology, patient.health);
-  Diagnosis found{"kNodesUnreachable", Severity::kNotice, "", "", ids_of(patient.topology, silent)};
+  Diagnosis found{FindingId::kNodesUnreachable, "", "", ids_of(patient.topology, silent), Severity::kNotice};
   if (patient.quorum != nullptr && std::ranges::any_of(found.nodes, [&](const NodeId& id) {
         return patient.quorum->has_acceptor(id) &&
                patient.topology.node(patient.topology.find(id)).is_flagged();
@@ -77,7 +77,7 @@ std::optional<Diagnosis> examine_unreachable(const Patient& patient) {
   const bool lacks_majority =
       patient.quorum != nullptr ? patient.is_cut_off : voters_away(patient).is_majority();
   if (lacks_majority && 2 * silent.size() > all.size()) {
-    found.name = "kIsolated";
+    found.id = FindingId::kIsolated;
     found.text = fmt::format("this node reaches only {} of the {} other nodes, as in a network partition; {}",
                              all.size() - silent.size() - 1, all.size() - 1, found.text);
     found.cure = fmt::format(

@@ -36,7 +36,7 @@ auto Examination::look_at_self(MonoTime now, Look&& look) const {
                       .voted_out = lease_.voted_out(),
                       .holding_back = uses_.guard_state.is_active(),
                       .has_old_data = uses_.guard_state.has_old_data(),
-                      .recovery_wait = uses_.guard.wait_text(),
+                      .recovery_wait = describe_recovery(),
                       .links = [this](NodeIndex index) { return link_facts(index); },
                       .lost_handshakes = uses_.decisions.lost_handshakes(),
                       .twins = uses_.decisions.twins(),
@@ -47,7 +47,7 @@ auto Examination::look_at_self(MonoTime now, Look&& look) const {
                       .now = now,
                       .quorum = uses_.quorum.record(),
                       .is_cut_off = uses_.quorum.is_cut_off(),
-                      .exchange_advice = uses_.exchange.advice(),
+                      .exchange_advice = advise_exchange(),
                       .shard_id = shared_.shard_id,
                       .refuses_force =
                           [this](NodeIndex replica) { return uses_.sync_report.is_outside_set(replica); },
@@ -57,11 +57,7 @@ auto Examination::look_at_self(MonoTime now, Look&& look) const {
 std::vector<Diagnosis> Examination::findings(MonoTime now) const {
   std::vector<Diagnosis> all;
   look_at_self(now, [&](const Patient& patient) {
-    for (Finding& found : examine(patient)) {
-      if (!found.about.is_none()) found.nodes.push_back(found.about);
-      all.push_back({std::string(ailment_name(found.ailment)), severity_of(found.ailment),
-                     std::move(found.text), std::move(found.cure), ids_of(topology_, found.nodes)});
-    }
+    all = examine(patient);
     if (auto unreachable = examine_unreachable(patient)) all.push_back(std::move(*unreachable));
   });
   return all;
@@ -81,7 +77,7 @@ Viewpoint Examination::viewpoint(MonoTime now) const {
   return view;
 }
 
-std::vector<Finding> Examination::find_closed_ports(MonoTime now) const {
+std::vector<Diagnosis> Examination::find_closed_ports(MonoTime now) const {
   if (uses_.removal_check.is_removed()) return {};
   return look_at_self(now, [](const Patient& patient) { return examine_bus_ports(patient); });
 }

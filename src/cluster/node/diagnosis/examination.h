@@ -21,7 +21,7 @@ class SyncReport;
 class Examination final : public Part {
  public:
   struct Uses {
-    const RestartGuard& guard;
+    RestartGuard& guard;
     const GuardState& guard_state;
     Decisions& decisions;
     const Forming& forming;
@@ -36,16 +36,22 @@ class Examination final : public Part {
   [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
   [[nodiscard]] Viewpoint viewpoint(MonoTime now) const;
   void watch_ports(Now now);  // port_watch.cc, each tick
+  // Logs why a restarted primary still refuses clients. Call it each tick.
+  void log_recovery(Now now);
 
  private:
   struct ClosedPort {
     NodeId id;
     bool is_told;
   };
+  // These three are in waits.cc.
+  [[nodiscard]] std::string name_of(const NodeId& node) const;
+  [[nodiscard]] WaitText describe_recovery() const;
+  [[nodiscard]] std::string advise_exchange() const;
   [[nodiscard]] LinkFacts link_facts(NodeIndex index) const;
   template <typename Look>
   auto look_at_self(MonoTime now, Look&& look) const;
-  [[nodiscard]] std::vector<Finding> find_closed_ports(MonoTime now) const;
+  [[nodiscard]] std::vector<Diagnosis> find_closed_ports(MonoTime now) const;
 
   const Uses uses_;
   std::vector<ClosedPort> closed_ports_;  // as found at the last look

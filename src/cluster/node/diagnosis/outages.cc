@@ -20,10 +20,13 @@ constexpr int kChecksBeforeOutage = 6;
 constexpr int kFaultPingsPerTick = 5;
 
 // Returns the finding's text and fix as two lines that fit in a heartbeat.
-std::string encode_outage(const Diagnosis& cause) {
+std::string encode_outage(std::string_view text, std::string_view fix) {
   constexpr std::size_t kMaxLine = kMaxOutageBytes / 2 - 1;
-  const std::string text = cause.name.empty() ? cause.text : fmt::format("{}: {}", cause.name, cause.text);
-  return text.substr(0, kMaxLine) + '\n' + cause.cure.substr(0, kMaxLine);
+  return fmt::format("{}\n{}", text.substr(0, kMaxLine), fix.substr(0, kMaxLine));
+}
+
+std::string encode_outage(const Diagnosis& cause) {
+  return encode_outage(fmt::format("{}: {}", cause.name(), cause.text), cause.cure);
 }
 
 // Another node wrote the text, so it must not send control characters to the operator's terminal.
@@ -50,28 +53,30 @@ bool Outages::is_blocked(MonoTime now) const {
          uses_.sync_report.own_outage(now).has_value();
 }
 
-// Returns nullopt if this node refuses clients only because slots of other shards are not served.
-std::optional<Diagnosis> Outages::find_own_cause(const Examine& examine, MonoTime now) const {
-  if (auto cause = uses_.sync_report.own_outage(now)) return cause;
+// Returns the report for heartbeats. It is empty if this node refuses clients only because slots of other
+// shards are not served.
+std::string Outages::find_own_cause(const Examine& examine, MonoTime now) const {
+  if (auto cause = uses_.sync_report.own_outage(now)) return encode_outage(*cause);
   if (data_.is_loading) {
-    return Diagnosis{"", Severity::kCritical, "This primary is loading its data",
-                     "Wait for the load to finish. INFO persistence shows its progress"};
+    return encode_outage("This primary is loading its data",
+                         "Wait for the load to finish. INFO persistence shows its progress");
   }
   const Census& all = topology_.census();
   const bool lacks_coverage =
       settings_.require_full_coverage && (all.assigned_slots < kSlotCount || all.failed_owners > 0);
   const std::vector<Diagnosis> found = examine();
-  for (const Ailment ailment :
-       {Ailment::kMinority, Ailment::kHoldingBack, Ailment::kNoWriteLease, Ailment::kStateFail}) {
-    const auto cause = std::ranges::find(found, ailment_name(ailment), &Diagnosis::name);
-    if (cause != found.end() && (ailment != Ailment::kStateFail || !lacks_coverage)) return *cause;
+  for (const FindingId id :
+       {FindingId::kMinority, FindingId::kHoldingBack, FindingId::kNoWriteLease, FindingId::kStateFail}) {
+    const auto cause = std::ranges::find(found, id, &Diagnosis::id);
+    if (cause != found.end() && (id != FindingId::kStateFail || !lacks_coverage))
+      return encode_outage(*cause);
   }
-  return std::nullopt;
+  return {};
 }
 
 void Outages::set_own_fault(const Diagnosis* fault) {
   std::string& own = health(kSelf).fault;
-  if (fault != nullptr ? !own.starts_with(fault->name) : !own.empty()) {
+  if (fault != nullptr ? !own.starts_with(fault->name()) : !own.empty()) {
     unaware_.clear();
     each_other([&](NodeIndex index) { unaware_.push_back(topology_.node(index).id); });
   }
@@ -87,12 +92,11 @@ std::vector<Diagnosis> Outages::quote_faults() const {
         !links(index).can_send() || found.size() == doctor::kNamed)
       return;
     found.push_back(
-        {"kOtherNodeFault",
-         Severity::kWarning,
+        {FindingId::kOtherNodeFault,
          fmt::format("{} reports {}", name_node(node), quote_outage_line(report.substr(0, line_end))),
          fmt::format("on {}: {}", name_node(node), quote_outage_line(report.substr(line_end + 1))),
-         {node.id},
-         std::string(report.substr(0, report.find(':')))});
+         {node.id}});
+    found.back().quoted_name = report.substr(0, report.find(':'));
   });
   return found;
 }
@@ -107,7 +111,7 @@ void Outages::on_tick(const Examine& examine, Now now) {
   if (!is_due && blocked_streak_ < kChecksBeforeOutage) return;
   if (!is_blocked(now.mono)) {
     blocked_streak_ = 0;
-    publish(std::nullopt, now);
+    publish({}, now);
   } else if (is_due && ++blocked_streak_ >= kChecksBeforeOutage) {
     publish(find_own_cause(examine, now.mono), now);
   }
@@ -130,10 +134,10 @@ void Outages::check_owners(Now now) {
 }
 
 // Pings all nodes when an outage begins or ends. They learn a changed text from later heartbeats.
-void Outages::publish(const std::optional<Diagnosis>& cause, Now now) {
+void Outages::publish(const std::string& report, Now now) {
   const bool was_reported = !health(kSelf).outage.empty();
-  health(kSelf).outage = cause ? encode_outage(*cause) : std::string{};
-  if (was_reported != cause.has_value()) each_other([&](NodeIndex index) { ping(index, now); });
+  health(kSelf).outage = report;
+  if (was_reported == report.empty()) each_other([&](NodeIndex index) { ping(index, now); });
 }
 
 void Outages::ping(NodeIndex index, Now now) {
@@ -167,14 +171,14 @@ ShardOutages Outages::shards(MonoTime now) const {
 
 Diagnosis Outages::describe_down(NodeIndex owner, MonoTime now) const {
   const std::string primary = name_node(topology_.node(owner));
-  Diagnosis found{"kShardDown", Severity::kCritical,
+  Diagnosis found{FindingId::kShardDown,
                   settings_.is_group() ? fmt::format("The group of {} is down", primary)
                                        : fmt::format("The shard of {} with slots {} is down", primary,
                                                      describe_slots(topology_.slots_of(owner))),
                   fmt::format("Start {} or fix the network. If it is gone for good, follow {}", primary,
-                              topology_.node(owner).has_failed() ? ailment_name(Ailment::kFailedPrimary)
+                              topology_.node(owner).has_failed() ? finding_name(FindingId::kFailedPrimary)
                               : uses_.quorum.is_cut_off()        ? "kCutOff"
-                                                                 : ailment_name(Ailment::kMinority))};
+                                                                 : finding_name(FindingId::kMinority))};
   if (conditions_.is_absent(owner, uses_.quorum.reaches_quorum(), now))
     found.text += ": that primary is unreachable, and no replica has replaced it";
   std::vector<NodeIndex> nodes = topology_.replicas_of(owner);

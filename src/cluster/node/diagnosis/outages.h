@@ -52,11 +52,11 @@ class Outages final : public Part {
 
   [[nodiscard]] bool lacks_quorum(const NodeId& owner) const;
   [[nodiscard]] bool is_blocked(MonoTime now) const;
-  [[nodiscard]] std::optional<Diagnosis> find_own_cause(const Examine& examine, MonoTime now) const;
+  [[nodiscard]] std::string find_own_cause(const Examine& examine, MonoTime now) const;
   [[nodiscard]] Diagnosis describe_down(NodeIndex owner, MonoTime now) const;
   [[nodiscard]] std::vector<Diagnosis> quote_faults() const;
   void check_owners(Now now);
-  void publish(const std::optional<Diagnosis>& cause, Now now);
+  void publish(const std::string& report, Now now);
   void ping(NodeIndex index, Now now);
 
   const Uses uses_;

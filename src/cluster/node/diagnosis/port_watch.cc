@@ -26,13 +26,13 @@ void Examination::watch_ports(Now now) {
     return std::find_if(ports.begin(), ports.end(), [&](const ClosedPort& one) { return one.id == id; });
   };
   std::vector<ClosedPort> closed;
-  for (const Finding& finding : find_closed_ports(now.mono)) {
-    const Node& node = topology_.node(finding.about);
+  for (const Diagnosis& finding : find_closed_ports(now.mono)) {
+    const Node& node = topology_.node(topology_.find(finding.nodes.back()));
     const auto before = find(closed_ports_, node.id);
     const bool stays = before != closed_ports_.end();
     closed.push_back({node.id, stays});
     if (!stays || before->is_told) continue;
-    uses_.decisions.decide(EventLevel::kWarning, ailment_name(finding.ailment),
+    uses_.decisions.decide(EventLevel::kWarning, finding.name(),
                            fmt::format("{}; fix: {}", finding.text, finding.cure), now);
   }
   for (const auto& [id, is_told] : closed_ports_) {

@@ -36,7 +36,7 @@ void SyncReport::check_cut_off(Findings& found) const {
   std::vector<NodeId> missing = record->acceptors;
   std::erase_if(missing, [&](const NodeId& id) { return uses_.quorum.is_answering(id); });
   found.push_back(
-      {"kCutOff", Severity::kCritical,
+      {FindingId::kCutOff,
        fmt::format(
            "This node is cut off, because only {} of its {} acceptors answer. These are unreachable or have forgotten this node: {}",
            record->acceptors.size() - missing.size(), record->acceptors.size(), names(missing)),
@@ -50,7 +50,7 @@ void SyncReport::check_acceptor_count(Findings& found) const {
   if (record == nullptr || record->acceptors.size() >= insync::kMinAcceptors || topology_.node_count() == 1)
     return;
   found.push_back(
-      {"kTooFewAcceptors", Severity::kWarning,
+      {FindingId::kTooFewAcceptors,
        fmt::format(
            "Automatic failover is impossible, because it needs three acceptors, and there are only these: {}",
            names(record->acceptors)),
@@ -67,7 +67,7 @@ void SyncReport::check_quorum_setting(Findings& found) const {
   const std::string_view value = wants_nodes ? "nodes" : "primaries";
   const std::vector<NodeId> others = uses_.quorum.find_nodes_without(settings_.quorum);
   found.push_back(
-      {"kQuorumPending", wants_nodes ? Severity::kWarning : Severity::kNotice,
+      {FindingId::kQuorumPending,
        fmt::format("This node has cluster-quorum {}, but {}. {}", value,
                    wants_nodes ? "only the primaries vote so far"
                                : "it follows the cluster, which uses cluster-quorum nodes",
@@ -75,7 +75,9 @@ void SyncReport::check_quorum_setting(Findings& found) const {
                                   : "These nodes have not reported the same value: " + names(others)),
        others.empty()
            ? "A shard switches by itself once all shards are synchronous and its primary serves. Start the nodes that are down"
-           : "Give every node the same value with CONFIG SET cluster-quorum and CONFIG REWRITE. Upgrade older nodes first, and start those that are down, or CLUSTER FORGET those whose data is lost for good"});
+           : "Give every node the same value with CONFIG SET cluster-quorum and CONFIG REWRITE. Upgrade older nodes first, and start those that are down, or CLUSTER FORGET those whose data is lost for good",
+       {},
+       wants_nodes ? Severity::kWarning : Severity::kNotice});
 }
 
 void SyncReport::check_older_nodes(Findings& found, MonoTime now) const {
@@ -87,7 +89,7 @@ void SyncReport::check_older_nodes(Findings& found, MonoTime now) const {
   const std::string_view refused = uses_.quorum.refused_peer(now);
   if (older.empty() && refused.empty()) return;
   found.push_back(
-      {"kQuorumUnsupported", Severity::kWarning,
+      {FindingId::kQuorumUnsupported,
        refused.empty()
            ? "These nodes cannot vote, because they are Redis or a Skein release without cluster-quorum nodes: " +
                  names(older)

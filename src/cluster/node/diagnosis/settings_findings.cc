@@ -1,4 +1,4 @@
-// The findings of CLUSTER DOCTOR and the log lines about the settings record.
+// The findings about the settings record.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -6,16 +6,11 @@
 #include <skein/base/text.h>
 
 #include "diagnosis/doctor_parts.h"
-#include "settings/settings_exchange.h"
+#include "node_findings.h"
 
 namespace skein::member {
 
 namespace {
-
-std::string name_or_id(const Topology& topology, const NodeId& id) {
-  const NodeIndex index = topology.find(id);
-  return index.is_none() ? fmt::format("{:.8} (forgotten)", id.view()) : name_node(topology.node(index));
-}
 
 // The nodes that each finding names.
 struct SettingsCensus {
@@ -35,10 +30,9 @@ struct SettingsCensus {
 
 }  // namespace
 
-std::vector<Diagnosis> SettingsExchange::findings(MonoTime now) const {
-  using enum Severity;
-  const settings_record::Store& store = machine_.store();
-  const settings_record::Peers& peers = machine_.peers();
+std::vector<Diagnosis> NodeFindings::check_settings(MonoTime now) const {
+  const settings_record::Store& store = uses_.settings_exchange.machine().store();
+  const settings_record::Peers& peers = uses_.settings_exchange.machine().peers();
   settings_record::RecordId newest = id_of(store.state().record);
   bool is_used_elsewhere = false;
   for (const auto& [id, peer] : peers.all()) {
@@ -59,23 +53,22 @@ std::vector<Diagnosis> SettingsExchange::findings(MonoTime now) const {
     if (census.behind.size() > counted) behind.push_back(id);
   }
   std::vector<Diagnosis> found;
-  const auto add = [&](const char* name, Severity severity, std::string_view text,
-                       const std::vector<std::string>& nodes, const char* cure,
-                       const std::vector<NodeId>& ids = {}) {
+  const auto add = [&](FindingId id, std::string_view text, const std::vector<std::string>& nodes,
+                       const char* cure, const std::vector<NodeId>& ids = {}) {
     if (!nodes.empty())
-      found.push_back({name, severity,
-                       fmt::format("{}: {}", text, doctor::list(nodes, std::identity{}, "; ")), cure, ids});
+      found.push_back(
+          {id, fmt::format("{}: {}", text, doctor::list(nodes, std::identity{}, "; ")), cure, ids});
   };
-  add("kSettingsNotApplied", kCritical,
+  add(FindingId::kSettingsNotApplied,
       "these nodes do not take part in the cluster-wide settings, so revoked passwords may work there",
       census.turned_off,
       "run CONFIG SET cluster-settings yes there and add it to the configuration file. Upgrade nodes that lack the directive");
-  add("kSettingsNotApplied", kCritical,
+  add(FindingId::kSettingsNotApplied,
       "these nodes have the cluster-wide settings of another cluster than this node", census.foreign,
       "remove the nodes that came from another cluster, run CLUSTER RESET HARD on them, restart them and add them again. Move their slots away first, or those keys are lost");
-  add("kSettingsNotApplied", kCritical, "some shared names could not be applied", census.failing,
+  add(FindingId::kSettingsNotApplied, "some shared names could not be applied", census.failing,
       "that node's log has the reason. Fix it there, share another value, or list the name in its cluster-settings-ignore");
-  add("kSettingsBehind", kWarning,
+  add(FindingId::kSettingsBehind,
       fmt::format(
           "version {} of the cluster-wide settings has not reached all nodes, so revoked passwords may work there",
           newest.version),
@@ -93,7 +86,7 @@ std::vector<Diagnosis> SettingsExchange::findings(MonoTime now) const {
     for (const NodeId& id : electorate.nodes) {
       if (!peers.can_vote(id)) absent.push_back(name_or_id(topology_, id));
     }
-    add("kSettingsNoQuorum", kWarning,
+    add(FindingId::kSettingsNoQuorum,
         fmt::format("CLUSTER APPLY needs {} of {} acceptors, and these cannot vote", electorate.needed,
                     electorate.nodes.size()),
         absent,
@@ -104,26 +97,20 @@ std::vector<Diagnosis> SettingsExchange::findings(MonoTime now) const {
             : "start or reconnect them with cluster-settings yes, or CLUSTER FORGET those whose data is lost for good",
         {electorate.nodes.begin(), electorate.nodes.end()});
   }
-  add("kSettingsIgnored", kNotice, "some nodes keep their own values for shared names", census.ignoring,
+  add(FindingId::kSettingsIgnored, "some nodes keep their own values for shared names", census.ignoring,
       "if that is not intended any more, remove the names from cluster-settings-ignore there");
   return found;
 }
 
 // A finding is logged once it has been seen twice in a row, because every change causes a brief one.
-void SettingsExchange::log_changes(MonoTime now) {
-  const settings_record::RecordPtr record = machine_.store().to_apply();
-  if (record && std::exchange(logged_acceptors_, record->acceptors) != record->acceptors) {
-    log(EventLevel::kNotice,
-        "The acceptors of the cluster-wide settings are " +
-            doctor::list(record->acceptors, [&](const NodeId& id) { return name_or_id(topology_, id); }));
-  }
+void NodeFindings::log_settings(MonoTime now) {
   std::map<std::string, std::uint64_t> sightings;
-  for (const Diagnosis& finding : findings(now)) {
-    if ((sightings[finding.text] = sightings_[finding.text] + 1) == 2 &&
+  for (const Diagnosis& finding : check_settings(now)) {
+    if ((sightings[finding.text] = settings_sightings_[finding.text] + 1) == 2 &&
         finding.severity != Severity::kNotice)
-      log(EventLevel::kWarning, fmt::format("{}: {}. Fix: {}", finding.name, finding.text, finding.cure));
+      log(EventLevel::kWarning, fmt::format("{}: {}. Fix: {}", finding.name(), finding.text, finding.cure));
   }
-  sightings_ = std::move(sightings);
+  settings_sightings_ = std::move(sightings);
 }
 
 }  // namespace skein::member

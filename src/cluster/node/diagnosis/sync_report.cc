@@ -162,8 +162,8 @@ void SyncReport::check_own_primary(Findings& found, MonoTime now) const {
       (conditions_.is_unreachable(member.node) ? down : up).push_back(member.node);
   }
   const auto add = [&](std::string_view cause, std::string fix) {
-    found.push_back({"kSyncNoPrimary", Severity::kCritical,
-                     fmt::format("This node's shard has no primary: {}", cause), std::move(fix)});
+    found.push_back({FindingId::kSyncNoPrimary, fmt::format("This node's shard has no primary: {}", cause),
+                     std::move(fix)});
   };
   const RecoveryDecision* recovery = uses_.succession.recovery();
   const bool has_restarted_member = up.size() + down.size() < records.record()->members.size();
@@ -228,7 +228,7 @@ void SyncReport::check_other_shards(Findings& found) const {
             ? "No other node of the shard is reachable, so there is nothing to promote. If their data is lost, see kFailedPrimary"
             : fmt::format("{}. These nodes of the shard are reachable: {}", kSyncOverride, names(survivors));
     found.push_back(
-        {"kSyncNoPrimary", Severity::kCritical,
+        {FindingId::kSyncNoPrimary,
          fmt::format("The shard of {} cannot fail over, because no member of its in-sync set can be reached",
                      name_node(node)),
          fmt::format("Bring back {}. {}", names(members), last_resort), members});
@@ -255,7 +255,7 @@ Diagnosis SyncReport::describe_lost_quorum(const insync::Record& record) const {
                 name(primary.node))
           : std::string(kSyncOverride);
   return {
-      "kSyncNoQuorum", Severity::kCritical,
+      FindingId::kSyncNoQuorum,
       fmt::format("The shard of {} cannot change its primary or in-sync set, because too few of these nodes "
                   "vote: {}. It can neither fail over nor continue without a failed replica",
                   name(primary.node), names(record.acceptors)),
@@ -289,7 +289,7 @@ void SyncReport::check_read_lease(Findings& found) const {
   const std::vector<NodeId> overdue = uses_.read_lease.find_overdue_nodes();
   if (overdue.empty()) return;
   found.push_back(
-      {"kSyncNoLease", Severity::kCritical,
+      {FindingId::kSyncNoLease,
        fmt::format(
            "Reads and writes {}, because this primary may have been replaced. These nodes have not confirmed its role: {}",
            uses_.read_lease.status().refuses ? "are refused" : "are waiting", names(overdue)),
@@ -303,7 +303,7 @@ void SyncReport::check_lease_support(Findings& found) const {
   const std::vector<NodeId> older = uses_.reports.find_older_nodes(*uses_.records.record());
   if (older.empty()) return;
   found.push_back(
-      {"kSyncLeaseUnsupported", Severity::kNotice,
+      {FindingId::kSyncLeaseUnsupported,
        fmt::format(
            "This primary serves without a read lease, so it can answer with stale data just after it has been replaced. No acknowledged write is at risk. These nodes do not support leases: {}",
            names(older)),
@@ -327,7 +327,7 @@ void SyncReport::check_replicas(Findings& found) const {
   const std::size_t in_sync = uses_.in_sync.count_replicas_in_sync();
   if (self().is_voter() && uses_.in_sync.lacks_replicas()) {
     found.push_back(
-        {"kSyncTooFewReplicas", Severity::kCritical,
+        {FindingId::kSyncTooFewReplicas,
          fmt::format(
              "Writes are refused with NOREPLICAS: min-sync-replicas is {}, but the number of replicas in sync is {}",
              settings_.min_sync_replicas, in_sync),
@@ -344,7 +344,7 @@ void SyncReport::check_replicas(Findings& found) const {
     if ((!is_own_replica && !is_kept_member) || state_of(node.id) == kInSyncState) return;
     const bool is_forgotten = index == kSelf && is_forgotten_by_primary();
     found.push_back(
-        {"kSyncReplicaOut", in_sync == 0 ? Severity::kWarning : Severity::kNotice,
+        {FindingId::kSyncReplicaOut,
          fmt::format("Replica {} is not in sync ({}).{}", name_node(node), state_of(node.id),
                      in_sync == 0 ? " If the primary fails now, the shard may stay down until it returns"
                                   : " Another replica can take over"),
@@ -354,7 +354,9 @@ void SyncReport::check_replicas(Findings& found) const {
              ? fmt::format(
                    "Its primary does not know it, as after CLUSTER FORGET. To add it again, run CLUSTER MEET {} {} on {}. To retire it, stop it",
                    node.address.ip, node.address.port, name_node(topology_.node(node.primary)))
-             : "A Skein replica rejoins by itself once it has caught up. If it does not, check INFO replication and the log there. A replica that is writable (replica-read-only no) or evicts keys (replica-ignore-maxmemory no) never joins"});
+             : "A Skein replica rejoins by itself once it has caught up. If it does not, check INFO replication and the log there. A replica that is writable (replica-read-only no) or evicts keys (replica-ignore-maxmemory no) never joins",
+         {},
+         in_sync == 0 ? Severity::kWarning : Severity::kNotice});
     found.back().nodes = {node.id};
     if (index != kSelf && (is_kept || !conditions_.is_unreachable(node.id)))
       found.back().cure = find_link_fault().value_or(found.back().cure);
@@ -367,7 +369,7 @@ void SyncReport::check_activation(Findings& found) const {
   const bool holds = record != nullptr && record->id.number > 0;
   if (const auto unready = find_unready_nodes(); !unready.empty()) {
     found.push_back(
-        {"kSyncNotActive", Severity::kWarning,
+        {FindingId::kSyncNotActive,
          fmt::format(
              "Synchronous replication {}. These nodes have it off, or are Redis or an older Skein: {}",
              holds ? "protects this shard, but not the whole cluster"
@@ -376,7 +378,7 @@ void SyncReport::check_activation(Findings& found) const {
          "Upgrade these nodes, then run CONFIG SET sync-replication yes and CONFIG REWRITE on each"});
   } else if (!holds && (self().is_voter() || self().is_replica())) {
     found.push_back(
-        {"kSyncNotActive", Severity::kWarning,
+        {FindingId::kSyncNotActive,
          "Synchronous replication does not protect this shard yet, so a failover can lose acknowledged writes",
          settings_.is_group()
              ? "It starts by itself once the primary can reach its replicas"
@@ -391,17 +393,19 @@ void SyncReport::check_seal(Findings& found) const {
       "If all members of the in-sync set restart, the shard may have to wait for each of them";
   if (uses_.seal.machine().is_stalled()) {
     found.push_back(
-        {"kSyncSeal", self().is_primary() ? Severity::kCritical : Severity::kWarning,
+        {FindingId::kSyncSeal,
          "This node acknowledges no writes, because an fsync of its AOF or its seal file has not returned",
-         "Check the disks that hold the AOF and the cluster-config-file. If this node is a primary, run CLUSTER FAILOVER on one of its replicas"});
+         "Check the disks that hold the AOF and the cluster-config-file. If this node is a primary, run CLUSTER FAILOVER on one of its replicas",
+         {},
+         self().is_primary() ? Severity::kCritical : Severity::kWarning});
   } else if (!uses_.seal.machine().error().empty()) {
-    found.push_back({"kSyncSeal", Severity::kWarning,
+    found.push_back({FindingId::kSyncSeal,
                      fmt::format("This node cannot write its seal file ({}), and continues without it. {}",
                                  uses_.seal.machine().error(), kConsequence),
                      "Free disk space or correct the file's permissions. The node retries by itself"});
   } else if (!uses_.seal.load_error().empty()) {
     found.push_back(
-        {"kSyncSeal", Severity::kWarning,
+        {FindingId::kSyncSeal,
          fmt::format("This node could not read its seal file at startup ({}). {}", uses_.seal.load_error(),
                      kConsequence),
          "Start the other nodes of the shard. Do not restore the file from a backup; the node replaces it by itself"});
@@ -412,7 +416,7 @@ void SyncReport::check_dependents(Findings& found) const {
   const auto dependents = data_.is_stopping ? uses_.vote_release.find_dependents() : std::vector<NodeId>{};
   if (dependents.empty()) return;
   found.push_back(
-      {"kSyncStillAcceptor", Severity::kNotice,
+      {FindingId::kSyncStillAcceptor,
        fmt::format(
            "This node delays its shutdown until 'shutdown-timeout', because these nodes still need its vote to change their in-sync set: {}",
            names(dependents)),
@@ -420,10 +424,10 @@ void SyncReport::check_dependents(Findings& found) const {
 }
 
 void SyncReport::log_findings(Now now) {
-  std::map<std::string, int> current;
+  std::map<FindingId, int> current;
   for (const Diagnosis& finding : findings(now.mono)) {
-    const int count = seconds_found_[finding.name] + 1;
-    if (current.emplace(finding.name, count).second && count == kSecondsBeforeLogging)
+    const int count = seconds_found_[finding.id] + 1;
+    if (current.emplace(finding.id, count).second && count == kSecondsBeforeLogging)
       log(EventLevel::kWarning, fmt::format("{}. Fix: {}", finding.text, finding.cure));
   }
   seconds_found_ = std::move(current);

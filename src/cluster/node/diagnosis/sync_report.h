@@ -75,7 +75,7 @@ class SyncReport final : public Part {
 
   const Uses uses_;
   insync::Record logged_;
-  std::map<std::string, int> seconds_found_;  // How many seconds each finding has lasted, by its name.
+  std::map<FindingId, int> seconds_found_;  // How many seconds each finding has lasted.
 };
 
 }  // namespace skein::member

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/wire_words.h>
-#include <skein/cluster/node/diagnosis/doctor.h>
+#include <skein/cluster/node/types/names.h>
 
 #include "links/heartbeats.h"
 #include "manual_failover.h"

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include <skein/cluster/node/diagnosis/doctor.h>
+#include <skein/cluster/node/types/names.h>
 
 namespace skein::member {
 

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "diagnosis/doctor_parts.h"
-
 namespace skein::member {
 
 namespace {
@@ -83,29 +81,6 @@ void ShardWatch::set_own_fitness(const Fitness& fitness) {
   each_other([&](NodeIndex index) {
     unaware_.insert(is_peer(index) ? unaware_.begin() : unaware_.end(), topology_.node(index).id);
   });
-}
-
-std::vector<Diagnosis> ShardWatch::findings() const {
-  std::vector<Diagnosis> found;
-  const auto add = [&](const Node& node, std::string text, Obstacle obstacle) {
-    if (found.size() == doctor::kNamed) return;
-    found.push_back({"kCannotTakeOver",
-                     Severity::kWarning,
-                     std::move(text),
-                     std::string(describe(obstacle).fix),
-                     {node.id}});
-  };
-  topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    const Obstacle obstacle = conditions_.obstacle_of(index);
-    if (obstacle < Obstacle::kForbidden || conditions_.is_unreachable(node.id)) return;
-    if (node.is_replica() && is_flaw(obstacle)) add(node, describe_flaw(name_node(node), obstacle), obstacle);
-    if (!node.is_voter() || obstacle != Obstacle::kForbidden) return;
-    const auto promotable = std::ranges::count_if(topology_.replicas_of(index), [&](NodeIndex replica) {
-      return conditions_.obstacle_of(replica) != Obstacle::kForbidden;
-    });
-    if (promotable == 1) add(node, describe_forbidden_primary(name_node(node)), obstacle);
-  });
-  return found;
 }
 
 void ShardWatch::on_tick(Now now) {

@@ -6,7 +6,6 @@
 #include <deque>
 
 #include <skein/base/shard_peers.h>
-#include <skein/doctor/finding.h>
 
 #include "links/heartbeats.h"
 #include "state/member_part.h"
@@ -29,7 +28,6 @@ class ShardWatch final : public Part {
   // A replica that is not listed has no replication link.
   void set_replica_obstacles(std::span<const std::pair<NodeId, Obstacle>> connected);
   [[nodiscard]] ShardPeers peers() const;
-  [[nodiscard]] std::vector<Diagnosis> findings() const;
 
  private:
   [[nodiscard]] bool is_peer(NodeIndex index) const;

@@ -32,7 +32,7 @@ void Forgetting::forget(NodeIndex index, Now now) {
   has_deferred_ = true;
   if (!can_fail_over(index)) {
     return uses_.decisions.decide(
-        EventLevel::kNotice, ailment_name(Ailment::kForgetDeferred),
+        EventLevel::kNotice, "kForgetDeferred",
         fmt::format(
             "CLUSTER FORGET of {} is deferred for up to {} ms, because this shard needs its vote to choose other acceptors",
             name_node(topology_.node(index)), delay.count()),
@@ -41,7 +41,7 @@ void Forgetting::forget(NodeIndex index, Now now) {
   // A host that has just died still looks connected. If the node answers, no failover is coming.
   if (links(index).out_is_up) uses_.heartbeats.ping(index, now);
   uses_.decisions.decide(
-      EventLevel::kNotice, ailment_name(Ailment::kForgetDeferred),
+      EventLevel::kNotice, "kForgetDeferred",
       fmt::format("CLUSTER FORGET of {} is deferred, because it owns slots and a replica may have to replace "
                   "it. It takes effect after the failover, when the node answers, or in {} ms",
                   name_node(topology_.node(index)), delay.count()),

@@ -7,7 +7,7 @@
 #include <skein/base/checksums.h>
 #include <skein/cluster/forming/adoption.h>
 #include <skein/cluster/gossip/hosts.h>
-#include <skein/cluster/node/diagnosis/doctor.h>
+#include <skein/cluster/node/types/names.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
 #include "elections/roles.h"
@@ -588,33 +588,13 @@ std::optional<forming::SurveyFinding> Forming::find_data_obstacle() const {
            "CLUSTER RESET here releases them"}};
 }
 
-std::vector<Diagnosis> Forming::findings() const {
-  if (obstacle_ && shared_.group_state != GroupState::kMember) {
-    return {{std::string(ailment_name(Ailment::kNotFormed)), severity_of(Ailment::kNotFormed),
-             "the group is not formed yet: " + obstacle_->reason, obstacle_->cure}};
-  }
-  if (!obstacle_ || !is_waiting_spare()) return {};
-  return {{"kSpareWaiting", Severity::kNotice,
-           "This node has not chosen a primary yet, because " + obstacle_->reason, obstacle_->cure}};
+void Forming::note_obstacle(std::optional<forming::SurveyFinding> finding, Now now) {
+  if (!finding || !obstacle_ || finding->reason != obstacle_->reason) obstacle_since_ = now.mono;
+  obstacle_ = std::move(finding);
 }
 
-void Forming::note_obstacle(std::optional<forming::SurveyFinding> finding, Now now) {
-  if (!finding || !obstacle_ || finding->reason != obstacle_->reason) {
-    obstacle_since_ = now.mono;
-    is_obstacle_logged_ = false;
-  }
-  obstacle_ = std::move(finding);
-  if (!obstacle_ || now.mono - obstacle_since_ < kLogDelay || std::exchange(is_obstacle_logged_, true))
-    return;
-  if (is_waiting_spare()) {
-    const Diagnosis wait = findings().front();
-    return uses_.decisions.decide(EventLevel::kNotice, "kSpareWaiting",
-                                  fmt::format("{}. Fix: {}", wait.text, wait.cure), now);
-  }
-  uses_.decisions.decide(EventLevel::kWarning, "kNotFormed",
-                         fmt::format("The {} is not formed yet: {}. Fix: {}", settings_.kind_name(),
-                                     obstacle_->reason, obstacle_->cure),
-                         now);
+bool Forming::has_lasting_obstacle(MonoTime now) const {
+  return obstacle_ && now - obstacle_since_ >= kLogDelay;
 }
 
 }  // namespace skein::member

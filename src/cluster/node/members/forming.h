@@ -9,8 +9,8 @@
 #include <vector>
 
 #include <skein/cluster/forming/agreement.h>
-#include <skein/cluster/node/diagnosis/doctor.h>
 #include <skein/cluster/node/types/bootstrap.h>
+#include <skein/cluster/node/types/names.h>
 
 #include "state/member_part.h"
 #include "state/node_quorum.h"
@@ -75,7 +75,8 @@ class Forming final : public Part {
   [[nodiscard]] bool is_waiting_spare() const {
     return obstacle_ && obstacle_->verdict == forming::SurveyVerdict::kReplicaUnheard;
   }
-  [[nodiscard]] std::vector<Diagnosis> findings() const;
+  // Returns whether the same obstacle has lasted for some seconds.
+  [[nodiscard]] bool has_lasting_obstacle(MonoTime now) const;
 
   // Returns whether this node has finished joining its cluster. See ClusterNode::has_joined.
   [[nodiscard]] bool has_joined() const;
@@ -174,7 +175,6 @@ class Forming final : public Part {
   std::size_t members_seen_ = 0;
   std::optional<forming::SurveyFinding> obstacle_;
   MonoTime obstacle_since_{};
-  bool is_obstacle_logged_ = false;
 };
 
 }  // namespace skein::member

@@ -16,21 +16,6 @@ constexpr std::uint64_t kTicksPerRemovalQuery = 5;
 
 }  // namespace
 
-Diagnosis RemovalCheck::finding() const {
-  if (settings_.is_group()) {
-    return {
-        "kRemovedFromCluster", Severity::kWarning,
-        "This node has been removed from its group by CLUSTER FORGET: the primary no longer knows it",
-        "Stop it. To use it again, run CLUSTER RESET HARD here, which deletes its data, and then CLUSTER BOOTSTRAP COMMIT"};
-  }
-  return {
-      "kRemovedFromCluster", Severity::kWarning,
-      "This node has been removed from the cluster, as by CLUSTER DRAIN or CLUSTER FORGET: the primaries "
-      "no longer know it. Its shard owns no slots",
-      "Stop it. To use it again, run CLUSTER RESET HARD here, which deletes any keys on a replica, and then either CLUSTER BOOTSTRAP COMMIT, if "
-      "its cluster-seeds names a current member, or redis-cli --cluster add-node"};
-}
-
 bool RemovalCheck::may_be_removed() const {
   const NodeIndex primary = self().is_replica() && !settings_.is_group() ? self().primary : kSelf;
   if (primary.is_none() || topology_.node(primary).is_voter()) return false;
@@ -64,9 +49,7 @@ void RemovalCheck::on_tick(bool is_joining, Now now) {
                                     {.forming = forming::encode(
                                          forming::Question{.asker = self().id, .from_member = true})});
   });
-  const bool was_removed = std::exchange(is_removed_, 2 * denials > topology_.voter_count());
-  if (is_removed_ && !was_removed)
-    log(EventLevel::kWarning, fmt::format("{}. Fix: {}", finding().text, finding().cure));
+  is_removed_ = 2 * denials > topology_.voter_count();
 }
 
 void RemovalCheck::on_answer(const Arrival& arrival) {

@@ -7,8 +7,6 @@
 
 #include <set>
 
-#include <skein/doctor/finding.h>
-
 #include "state/member_part.h"
 
 namespace skein::member {
@@ -29,7 +27,6 @@ class RemovalCheck final : public Part {
 
   // Whether most primaries say that they do not know this node, and none is connected to it.
   [[nodiscard]] bool is_removed() const { return is_removed_; }
-  [[nodiscard]] Diagnosis finding() const;
 
  private:
   [[nodiscard]] bool may_be_removed() const;

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include <skein/cluster/forming/protocol.h>
-#include <skein/cluster/node/diagnosis/doctor.h>
+#include <skein/cluster/node/types/names.h>
 
 #include "links/heartbeats.h"
 
@@ -107,15 +107,6 @@ bool SpareSearch::is_cluster_stopping(MonoTime now) const {
                              [&](NodeIndex peer) { return begun - links(peer).out_lost < kJointStopWindow; });
 }
 
-std::vector<Diagnosis> SpareSearch::findings(MonoTime now) const {
-  if (!awaits_replacement(now)) return {};
-  return {
-      {"kAwaitingReplica", Severity::kWarning,
-       "This primary is shutting down with the only running copy of its data, and waits for a replica until "
-       "'shutdown-timeout'",
-       "Start its replica, or a new node with cluster-seeds. SHUTDOWN NOW exits without a handover, which loses the data unless it is saved on a disk that stays"}};
-}
-
 bool SpareSearch::expects_replica(MonoTime now, bool relies_on_rdb) const {
   if (expects_replacement(now, relies_on_rdb)) return true;
   if (search_ && now >= search_->deadline) return false;
@@ -140,10 +131,6 @@ void SpareSearch::on_tick(Now now) {
     if (links(peer).out_is_up && !health(peer).ping_pending()) uses_.heartbeats.ping(peer, now);
   }
   if (awaits_replacement(now.mono)) search_->deadline = now.mono + kSpareSearchTimeout;
-  for (const Diagnosis& wait : findings(now.mono)) {
-    if (!std::exchange(search_->is_wait_logged, true))
-      log(EventLevel::kWarning, fmt::format("{}. {}", wait.text, wait.cure));
-  }
   if (now.mono >= search_->deadline || !self().is_voter() || data_.replicas_syncing > 0) return;
   const NodeIndex index = choose_node_to_ask(now.mono);
   if (index.is_none() || topology_.node(index).is_replica()) return;

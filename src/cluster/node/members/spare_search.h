@@ -10,8 +10,6 @@
 #include <set>
 #include <vector>
 
-#include <skein/doctor/finding.h>
-
 #include "state/member_part.h"
 
 namespace skein::member {
@@ -41,7 +39,6 @@ class SpareSearch final : public Part {
   [[nodiscard]] bool awaits_replacement(MonoTime now) const {
     return search_ && expects_replacement(now, search_->relies_on_rdb);
   }
-  [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
 
  private:
   struct Search {
@@ -51,7 +48,6 @@ class SpareSearch final : public Part {
     NodeId asked{};
     bool has_agreed = false;  // The node in `asked` has agreed to become a replica.
     std::set<NodeId> declined{};
-    bool is_wait_logged = false;
   };
   [[nodiscard]] std::vector<NodeIndex> shard_peers() const;
   [[nodiscard]] bool expects_replacement(MonoTime now, bool relies_on_rdb) const;

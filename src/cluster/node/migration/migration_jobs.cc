@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/assert.h>
-#include <skein/cluster/node/diagnosis/doctor.h>
+#include <skein/cluster/node/types/names.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
 #include "migration/slot_transfer.h"
@@ -287,6 +287,10 @@ std::vector<const MigrationJob*> MigrationJobs::jobs() const {
   return all;
 }
 
+bool MigrationJobs::is_slow(MonoTime now) const { return job_ && now - entered_at_ >= kReportWaitAfter; }
+
+std::string MigrationJobs::name_current_job() const { return name_job(*job_, topology_); }
+
 std::string MigrationJobs::describe_wait() const {
   if (!job_ || job_->state >= State::kPaused) return {};
   const SlotTransfer& transfer = uses_.transfer;
@@ -300,25 +304,6 @@ std::string MigrationJobs::describe_wait() const {
   }
   if (!transfer.is_durable()) return transfer.describe_wait();
   return job_->is_export ? "the target has not received the latest writes" : "the AOF has not been fsynced";
-}
-
-std::vector<Diagnosis> MigrationJobs::findings(MonoTime now) const {
-  if (!job_ || now - entered_at_ < kReportWaitAfter) return {};
-  const std::string cause = describe_wait();
-  if (cause.empty()) return {};
-  return {{"kMigrationWaiting", Severity::kNotice,
-           fmt::format("{} is waiting, because {}", name_job(*job_, topology_), cause),
-           "the job continues by itself when the cause has ended. See also CLUSTER DOCTOR on the other "
-           "primary. CLUSTER CANCELSLOTMIGRATIONS on the source ends the job"}};
-}
-
-void MigrationJobs::log_wait(MonoTime now) {
-  if (now < checks_wait_at_) return;
-  checks_wait_at_ = now + kClusterTick;
-  for (const Diagnosis& wait : findings(now)) {
-    if (logged_waits_.insert(wait.text).second)
-      log(EventLevel::kNotice, fmt::format("{}. Fix: {}", wait.text, wait.cure));
-  }
 }
 
 std::vector<MigrationStep> MigrationJobs::advance(const MigrationOwnerStatus& status, Now now) {
@@ -345,7 +330,6 @@ std::vector<MigrationStep> MigrationJobs::advance(const MigrationOwnerStatus& st
   while (finished_.size() > status.max_finished_jobs) finished_.pop_front();
   transfer.publish(steps_, now);
   last_status_ = status;
-  log_wait(now.mono);
   return std::exchange(steps_, {});
 }
 
@@ -486,7 +470,6 @@ void MigrationJobs::finish_current(State state, std::string message, Now now) {
   steps_.push_back({.kind = Step::kCloseLink, .text = has_link() ? message : ""});
   MigrationJob job = std::move(*job_);
   job_.reset();
-  logged_waits_.clear();
   finish(std::move(job), state, std::move(message), now);
 }
 

@@ -7,7 +7,6 @@
 #include <set>
 
 #include <skein/cluster/node/migration/migrator.h>
-#include <skein/doctor/finding.h>
 
 #include "state/member_part.h"
 
@@ -49,7 +48,9 @@ class MigrationJobs final : public Part, public SlotMigrator {
   [[nodiscard]] std::vector<const MigrationJob*> jobs() const override;
   [[nodiscard]] std::string describe_wait() const override;
 
-  [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
+  // Returns whether the current job has been in one state for some seconds.
+  [[nodiscard]] bool is_slow(MonoTime now) const;
+  [[nodiscard]] std::string name_current_job() const;
 
  private:
   using State = MigrationJob::State;
@@ -62,7 +63,6 @@ class MigrationJobs final : public Part, public SlotMigrator {
   [[nodiscard]] std::string check_ownership(const SlotBitmap& slots) const;
   [[nodiscard]] std::optional<Slot> find_slot_with_keys(const SlotBitmap& slots) const;
 
-  void log_wait(MonoTime now);
   void start_next(Now now);
   void adopt_marks(Now now);
   void continue_export(MigrationJob& job, const MigrationOwnerStatus& status, Now now);
@@ -85,8 +85,6 @@ class MigrationJobs final : public Part, public SlotMigrator {
   MigrationShardId other_shard_;
   ReplOffset must_be_fsynced_;
   MigrationOwnerStatus last_status_;
-  MonoTime checks_wait_at_{};
-  std::set<std::string> logged_waits_;  // Each cause is logged once per job.
 };
 
 }  // namespace skein::member

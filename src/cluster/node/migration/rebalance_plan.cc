@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include <skein/cluster/forming/plan.h>
-#include <skein/cluster/node/diagnosis/doctor.h>
+#include <skein/cluster/node/types/names.h>
 #include <skein/cluster/topology/placement_rule.h>
 #include <skein/cluster/topology/slot_ranges.h>
 

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/assert.h>
-#include <skein/cluster/node/diagnosis/doctor.h>
+#include <skein/cluster/node/types/names.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
 #include "elections/roles.h"
@@ -355,12 +355,15 @@ SlotBitmap SlotTransfer::without_returned_slots(SlotBitmap slots) const {
   return primary.is_none() ? slots : slots - topology_.slots_of(primary);
 }
 
+bool SlotTransfer::is_handover_overdue(MonoTime now) const {
+  return self().is_primary() && uses_.store.is_handing_over() && now - changed_at_ > settings_.node_timeout;
+}
+
 void SlotTransfer::update_access(Now now) {
   MarkStore& store = uses_.store;
   const MigrationMarks& marks = store.marks();
   if (marks.shard.is_none() && access_.revision == 0) return;
-  const bool is_overdue =
-      self().is_primary() && store.is_handing_over() && now.mono - changed_at_ > settings_.node_timeout;
+  const bool is_overdue = is_handover_overdue(now.mono);
   const bool is_claim_saved = outbox_.is_saved(claim_barrier_);
   const std::array<std::uint64_t, 3> inputs{store.revision(), topology_.revision(),
                                             (is_overdue ? 1U : 0U) | (is_claim_saved ? 2U : 0U)};
@@ -378,38 +381,7 @@ void SlotTransfer::update_access(Now now) {
   } else if (self().is_primary() && store.is_handing_over()) {
     next.blocked = marks.phase == MigrationPhase::kTaken ? unowned_slots() : marks.slots - unowned_slots();
   }
-  if (is_overdue && !access_.is_overdue) {
-    const Diagnosis found = findings(now.mono).front();
-    uses_.decisions.decide(EventLevel::kWarning, found.name,
-                           fmt::format("{}. Fix: {}", found.text, found.cure), now);
-  }
   access_ = next;
-}
-
-std::vector<Diagnosis> SlotTransfer::findings(MonoTime now) const {
-  const MarkStore& store = uses_.store;
-  if (!self().is_primary() || !store.is_handing_over() || now - changed_at_ <= settings_.node_timeout)
-    return {};
-  const MigrationMarks& marks = store.marks();
-  const bool is_target = marks.phase == MigrationPhase::kTaken;
-  const bool is_blocked = is_target ? !unowned_slots().empty() : unowned_slots() != marks.slots;
-  const NodeIndex other = store.other_primary();
-  const std::string cause =
-      is_durable_
-          ? fmt::format("the {} {} has not answered", is_target ? "source" : "target",
-                        other.is_none() ? marks.peers.front().str() : name_node(topology_.node(other)))
-          : describe_wait();
-  const NodeIndex owner = topology_.owner(first_slot(marks.slots));
-  return {
-      {"kHandoverStalled", is_blocked ? Severity::kCritical : Severity::kWarning,
-       fmt::format("The migration of slots {} cannot finish, because {}. {}", describe_slots(marks.slots),
-                   cause,
-                   is_blocked ? "These slots are unavailable" : "No other migration can start at this node"),
-       fmt::format(
-           "restore the other shard or the network, and the migration finishes by itself. If that "
-           "shard is permanently gone, run CLUSTER SETSLOT {} NODE {} here, which settles all these slots. Do so on one side only: writes that the other shard has accepted for them are lost",
-           first_slot(marks.slots).value,
-           topology_.node(is_target || owner.is_none() ? kSelf : owner).id.view())}};
 }
 
 }  // namespace skein::member

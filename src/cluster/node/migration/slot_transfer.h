@@ -4,7 +4,6 @@
 #pragma once
 
 #include <skein/cluster/node/migration/migrator.h>
-#include <skein/doctor/finding.h>
 
 #include "state/member_part.h"
 #include "state/node_quorum.h"
@@ -70,7 +69,9 @@ class SlotTransfer final : public Part {
   void set_draining(bool is_draining) { is_draining_ = is_draining; }
 
   [[nodiscard]] const SlotAccess& slot_access() const { return access_; }
-  [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
+  // Returns whether the handover of slots has waited for longer than the node timeout.
+  [[nodiscard]] bool is_handover_overdue(MonoTime now) const;
+  [[nodiscard]] SlotBitmap unowned_slots() const;
 
  private:
   [[nodiscard]] bool is_acting_primary(MonoTime now) const;
@@ -78,7 +79,6 @@ class SlotTransfer final : public Part {
   [[nodiscard]] bool passes_barrier(MonoTime now) const;
   [[nodiscard]] bool is_other_shard_gone() const;
   [[nodiscard]] bool may_end() const;
-  [[nodiscard]] SlotBitmap unowned_slots() const;
   [[nodiscard]] SlotBitmap without_returned_slots(SlotBitmap slots) const;
 
   void change(MigrationMarks marks, MonoTime now);

@@ -171,17 +171,7 @@ void NodeReplacement::claim_slots(const SlotBitmap& slots, Now now) {
 
 void NodeReplacement::note_wait(std::string reason) {
   if (needed_ticks_ * kClusterTick < settings_.node_timeout + kRepairDelay) reason.clear();
-  if (std::exchange(wait_, std::move(reason)) == wait_ || wait_.empty()) return;
-  const Diagnosis finding = findings().front();
-  log(EventLevel::kNotice, fmt::format("{}. Fix: {}", finding.text, finding.cure));
-}
-
-std::vector<Diagnosis> NodeReplacement::findings() const {
-  if (wait_.empty()) return {};
-  return {
-      {"kReplacementWaiting", Severity::kNotice, "The automatic repair is waiting, because " + wait_,
-       "start the missing nodes or new ones with their hostnames, or repair the network. If a node is not meant to "
-       "return, remove it with CLUSTER FORGET, which gives up its data"}};
+  wait_ = std::move(reason);
 }
 
 }  // namespace skein::member

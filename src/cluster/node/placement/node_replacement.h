@@ -44,7 +44,6 @@ class NodeReplacement final : public Part {
 
   // Returns what a repair has been waiting for, or an empty string.
   [[nodiscard]] const std::string& wait() const { return wait_; }
-  [[nodiscard]] std::vector<Diagnosis> findings() const;
   // Returns how often this node has taken slots without a vote.
   [[nodiscard]] std::uint64_t takeovers() const { return takeovers_; }
 

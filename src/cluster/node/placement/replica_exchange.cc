@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include <skein/cluster/gossip/hosts.h>
-#include <skein/cluster/node/diagnosis/doctor.h>
+#include <skein/cluster/node/types/names.h>
 #include <skein/cluster/topology/placement_rule.h>
 
 #include "elections/roles.h"
@@ -21,8 +21,6 @@ namespace skein::member {
 namespace {
 
 constexpr std::uint64_t kTicksPerExchangeCheck = 5;
-// This is longer than the pause between two restarts of a rollout, or between two migrations of a rebalance.
-constexpr seconds kStableBeforeExchange{30};
 // An answer, and the release in it, counts for this long after its ping was sent.
 constexpr seconds kExchangeAnswerLifetime{1};
 // A move must have been due for this long. By then an earlier release has expired, and every answer that
@@ -375,39 +373,6 @@ std::string_view ReplicaExchange::state_name() const {
   if (due_ || has_lender()) return "in-progress";
   if (choice_.move || obstacle_.state != State::kReady || layout_.shards.empty()) return "waiting";
   return choice_.verdict == replica_exchange::Verdict::kBalanced ? "balanced" : "blocked";
-}
-
-std::string ReplicaExchange::advice() const {
-  if (!is_on()) return {};
-  if (const NodeIndex index = obstacle_.node.is_none() ? kNoNode : topology_.find(obstacle_.node);
-      !index.is_none()) {
-    const std::string name = name_node(topology_.node(index));
-    if (obstacle_.state == State::kOff)
-      return fmt::format("set cluster-replica-exchange yes on {} too, which needs Skein 0.2.0 or later",
-                         name);
-    return fmt::format(
-        "the exchange of replicas waits for {}, which is {}. If that lasts, run CLUSTER DOCTOR there", name,
-        obstacle_.state == State::kStopping ? "unreachable or shutting down"
-        : obstacle_.state == State::kBusy   ? "migrating slots, failing over or unable to serve"
-                                            : "in a shard whose replicas are not all in sync");
-  }
-  using replica_exchange::Verdict;
-  std::string_view reason;
-  switch (choice_.verdict) {
-    case Verdict::kMove:
-      return fmt::format("wait: replicas are exchanged once the cluster has been stable for {} s",
-                         kStableBeforeExchange.count());
-    case Verdict::kBalanced: reason = "the shard has a replica with cluster-replica-no-failover yes"; break;
-    case Verdict::kNoPartner: reason = "that would put another shard on one host"; break;
-    case Verdict::kReplicaIsNeeded:
-      reason =
-          "the primary must keep its replicas, for min-sync-replicas or min-replicas-to-write, or after a failed exchange";
-      break;
-    case Verdict::kOtherShardHasOneCopy: reason = "another shard has no replica"; break;
-  }
-  return fmt::format(
-      "move one of the shard's nodes to another host, or add a replica there. Replicas are not exchanged, because {}",
-      reason);
 }
 
 }  // namespace skein::member

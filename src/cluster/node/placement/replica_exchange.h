@@ -48,19 +48,24 @@ class ReplicaExchange final : public Part {
 
   // The value of `cluster_replica_exchange_state` in INFO.
   [[nodiscard]] std::string_view state_name() const;
-  // Returns DOCTOR's fix for a shard on one host, or an empty string if the exchange is off.
-  [[nodiscard]] std::string advice() const;
+
+  // This is longer than the pause between two restarts of a rollout, or between two migrations of a
+  // rebalance.
+  static constexpr seconds kStableBeforeExchange{30};
+  [[nodiscard]] bool is_on() const { return settings_.replica_exchange && !settings_.is_group(); }
+  // The node that holds up the next move most. An unreachable node counts as kStopping.
+  struct Obstacle {
+    ExchangeStatus::State state = ExchangeStatus::State::kReady;
+    NodeId node{};
+  };
+  [[nodiscard]] const Obstacle& obstacle() const { return obstacle_; }
+  [[nodiscard]] replica_exchange::Verdict verdict() const { return choice_.verdict; }
   // Returns whether a primary has lent its only replica, and has not got another yet.
   [[nodiscard]] bool has_lender() const;
 
  private:
   using State = ExchangeStatus::State;
   using Move = replica_exchange::Move;
-  // The node that holds up the next move most. An unreachable node counts as kStopping.
-  struct Obstacle {
-    State state = State::kReady;
-    NodeId node{};
-  };
   // Kept by a replica that has left its primary with one copy, until that primary has a replica again.
   struct Departure {
     NodeId origin;
@@ -71,7 +76,6 @@ class ReplicaExchange final : public Part {
     bool has_sync_failed = false;
   };
 
-  [[nodiscard]] bool is_on() const { return settings_.replica_exchange && !settings_.is_group(); }
   [[nodiscard]] std::vector<NodeIndex> live_replicas(NodeIndex primary) const;
   [[nodiscard]] bool has_copy(MonoTime now) const;
   [[nodiscard]] bool was_just_reassigned(MonoTime now) const;

@@ -8,7 +8,7 @@
 
 #include <algorithm>
 
-#include <skein/cluster/node/diagnosis/doctor.h>
+#include <skein/cluster/node/types/names.h>
 
 #include "restart_guard.h"
 #include "state/decisions.h"

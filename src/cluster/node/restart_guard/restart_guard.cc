@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <utility>
 
-#include <skein/cluster/node/diagnosis/doctor.h>
+#include <skein/cluster/node/types/names.h>
 
 #include "links/heartbeats.h"
 #include "links/links.h"
@@ -177,7 +177,7 @@ void RestartGuard::hold_back(Copies copies, Now now) {
         now);
   }
   if (decision.wait == RecoveryWait::kNone) offer_failover(decision.winner, now);
-  log_waiting(now);
+  schedule_reminder(now.mono);
 }
 
 // Silence leads to an election after a node timeout, unless the replicas have restarted too. A handover is
@@ -304,38 +304,20 @@ std::string_view RestartGuard::state_name() const {
   return uses_.guard_state.phase() == GuardPhase::kOpen ? "open" : recovery_->decision().state_name();
 }
 
-WaitText RestartGuard::wait_text() const {
-  if (!uses_.guard_state.refuses_clients()) return {};
-  const RecoveryDecision& decision = recovery_->decision();
+const RecoveryDecision* RestartGuard::awaited_recovery() const {
   // A silent primary has not asked for any report.
-  if (uses_.guard_state.is_silent() && expects_report()) return {};
-  WaitText text = describe_wait(decision, name(decision.awaited));
-  if (decision.wait == RecoveryWait::kLoad) text.fix += ". To serve without that data, stop the replica";
-  return text;
+  const bool has_not_asked = uses_.guard_state.is_silent() && expects_report();
+  return uses_.guard_state.refuses_clients() && !has_not_asked ? &recovery_->decision() : nullptr;
 }
 
-// Logs why clients are still refused and what the operator can do, for each new cause and then periodically.
-void RestartGuard::log_waiting(Now now) {
+// A reminder is due for each new cause of the wait, and then periodically.
+void RestartGuard::schedule_reminder(MonoTime now) {
   const RecoveryDecision& decision = recovery_->decision();
   const bool is_new_cause = decision.wait != logged_wait_ && decision.wait != RecoveryWait::kNone;
-  if (now.mono - logged_at_ < (is_new_cause ? Recovery::kShortWait : kWaitLogInterval)) return;
-  logged_at_ = now.mono;
+  if (now - logged_at_ < (is_new_cause ? Recovery::kShortWait : kWaitLogInterval)) return;
+  logged_at_ = now;
   logged_wait_ = decision.wait;
-  const WaitText wait = wait_text();
-  std::string text = fmt::format("Refusing clients after a restart, because {}. {}", wait.cause, wait.fix);
-  if (decision.wait == RecoveryWait::kLoad) {
-    text =
-        "A replica is still loading data that may be newer than this node's. Refusing clients until it has finished. " +
-        wait.fix;
-  } else if (decision.wait == RecoveryWait::kNone) {
-    text = fmt::format(
-        "This node has lost data and is still refusing clients: replica {} has the data but has not taken over. Check its log. If no other node has taken over, run CLUSTER FAILOVER TAKEOVER there to promote it, which loses the writes that it lacks, or CLUSTER RESET to discard the data",
-        name(decision.winner));
-  } else if (!reaches_majority()) {
-    text =
-        "This node has restarted and is still refusing clients: too few primaries are reachable to determine whether it was replaced. Start the other primaries";
-  }
-  uses_.decisions.decide(EventLevel::kWarning, "kHoldBack", std::move(text), now);
+  reminder_ = decision;
 }
 
 }  // namespace skein::member

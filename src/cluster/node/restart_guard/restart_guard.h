@@ -53,7 +53,12 @@ class RestartGuard final : public Part {
   [[nodiscard]] RecoveryProgress progress() const;
   // Returns the INFO field recovery_state.
   [[nodiscard]] std::string_view state_name() const;
-  [[nodiscard]] WaitText wait_text() const;
+  // Returns the state of the recovery for which this primary refuses clients, or null.
+  [[nodiscard]] const RecoveryDecision* awaited_recovery() const;
+  // Returns the state of the recovery if it is time to tell the operator that clients are still refused.
+  [[nodiscard]] std::optional<RecoveryDecision> take_reminder() {
+    return std::exchange(reminder_, std::nullopt);
+  }
   // Returns whether `replica` may take over by manual failover. While the guard is active, only the replica
   // that this primary has chosen may.
   [[nodiscard]] bool may_yield_to(NodeIndex replica) const;
@@ -99,7 +104,7 @@ class RestartGuard final : public Part {
   void start_serving(Now now);
   void enter(GuardPhase phase, Now now);  // Rejoins the cluster bus if this node was silent.
   void end(Now now);
-  void log_waiting(Now now);
+  void schedule_reminder(MonoTime now);
 
   // failover_offers.cc
   void offer_failover(const NodeId& winner, Now now);
@@ -119,6 +124,7 @@ class RestartGuard final : public Part {
   MonoTime copy_progressed_at_{};
   RecoveryWait logged_wait_ = RecoveryWait::kNone;
   MonoTime logged_at_{};
+  std::optional<RecoveryDecision> reminder_;
 };
 
 }  // namespace skein::member

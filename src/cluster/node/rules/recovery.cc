@@ -285,33 +285,4 @@ std::string_view RecoveryDecision::state_name() const {
   return "";
 }
 
-WaitText describe_wait(const RecoveryDecision& decision, std::string_view awaited_name) {
-  const std::string otherwise =
-      decision.limit
-          ? fmt::format(". Otherwise the shard continues without it after {} ms", decision.limit->count())
-          : "";
-  switch (decision.wait) {
-    case RecoveryWait::kNone: break;
-    case RecoveryWait::kSilentNode:
-      return {fmt::format("{} may have the newest data, but does not answer", awaited_name),
-              fmt::format("Bring back {}{}", awaited_name, otherwise)};
-    case RecoveryWait::kSyncRequester:
-      return {fmt::format(
-                  "a replica with newer data has requested a sync, but {} does not answer on the cluster bus",
-                  awaited_name),
-              fmt::format("Check the cluster bus port of {}{}", awaited_name, otherwise)};
-    case RecoveryWait::kReport:
-      return {fmt::format("{} may have the newest data, but has not reported its version yet", awaited_name),
-              fmt::format("Check the network and the disks of the shard's nodes{}", otherwise)};
-    case RecoveryWait::kLoad:
-      return {fmt::format("{} may have the newest data, and is still loading it", awaited_name),
-              fmt::format("Wait until {} has loaded its data", awaited_name)};
-    case RecoveryWait::kMember:
-      return {fmt::format("the newest acknowledged writes may exist only on {}, which cannot be reached",
-                          awaited_name),
-              fmt::format("Bring back {}{}", awaited_name, otherwise)};
-  }
-  return {};
-}
-
 }  // namespace skein

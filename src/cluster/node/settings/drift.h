@@ -1,11 +1,10 @@
-// Exchanges fingerprints with the other nodes, and reports the nodes whose users, libraries or safety
-// settings differ.
+// Exchanges fingerprints with the other nodes, to find those whose users, libraries or safety settings
+// differ.
 #pragma once
 
 #include <map>
 
 #include <skein/cluster/node/types/fingerprint.h>
-#include <skein/doctor/finding.h>
 
 #include "state/member_part.h"
 
@@ -27,7 +26,12 @@ class Drift final : public Part {
   void on_tick(Now now);
 
   [[nodiscard]] PeerLogins compare_logins(const Fingerprint& own) const;
-  [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;
+  using Sample = std::pair<NodeIndex, const KnownFingerprint*>;
+  // Returns the reachable nodes whose fingerprints have not just changed, or nothing if all nodes agree.
+  [[nodiscard]] std::vector<Sample> samples(MonoTime now) const;
+  // Returns a hash of the passwords of `node` that is comparable with that of `reference`, or 0.
+  [[nodiscard]] static Fingerprint::Hash comparable_passwords(const KnownFingerprint& node,
+                                                              const Fingerprint& reference);
   // Returns a warning if `target`, which is to get the data of `source`, differs from it.
   [[nodiscard]] std::string describe(const NodeId& target, const NodeId& source) const;
   void on_left_cluster() { edit<DriftFacts>({}).has_protected_peers = false; }
@@ -39,13 +43,8 @@ class Drift final : public Part {
 
     bool update(const Fingerprint& fingerprint, MonoTime now);
   };
-  using Sample = std::pair<NodeIndex, const Entry*>;
   [[nodiscard]] const Entry& entry(const NodeId& id) const;
   void track_protected_peers();
-  [[nodiscard]] std::vector<Diagnosis> find_open_nodes(std::span<const Sample> nodes) const;
-  [[nodiscard]] std::optional<Diagnosis> find_plaintext_nodes(std::span<const Sample> nodes) const;
-  [[nodiscard]] std::string name_outliers(
-      std::span<const Sample> nodes, const std::function<Fingerprint::Hash(const Sample&)>& hash_of) const;
 
   const Uses uses_;
   Entry own_;

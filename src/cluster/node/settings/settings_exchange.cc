@@ -1,5 +1,7 @@
 #include "settings_exchange.h"
 
+#include <skein/cluster/node/types/names.h>
+
 #include <algorithm>
 
 #include <skein/cluster/gossip/hosts.h>
@@ -155,7 +157,7 @@ void SettingsExchange::on_tick(Now now) {
     refresh_peers(now.mono);
     machine_.on_tick(settings_.node_timeout, now.mono);
   }
-  if (shared_.ticks % 20 == 0) log_changes(now.mono);
+  if (shared_.ticks % 20 == 0) log_acceptors();
   on_input();
 }
 
@@ -221,6 +223,14 @@ void SettingsExchange::send_messages(MonoTime now) {
                           std::make_shared<const std::string>(std::move(bytes)),
                           now + settings_record::kChoiceTimeout);
   }
+}
+
+void SettingsExchange::log_acceptors() {
+  const settings_record::RecordPtr record = machine_.store().to_apply();
+  if (!record || std::exchange(logged_acceptors_, record->acceptors) == record->acceptors) return;
+  log(EventLevel::kNotice,
+      "The acceptors of the cluster-wide settings are " +
+          doctor::list(record->acceptors, [&](const NodeId& id) { return name_or_id(topology_, id); }));
 }
 
 }  // namespace skein::member

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <skein/cluster/settings/machine.h>
-#include <skein/doctor/finding.h>
 
 #include "state/member_part.h"
 
@@ -18,6 +17,7 @@ class SettingsExchange final : public Part {
   SettingsExchange(SharedState& shared, const Uses& uses);
 
   [[nodiscard]] settings_record::Machine& machine() { return machine_; }
+  [[nodiscard]] const settings_record::Machine& machine() const { return machine_; }
 
   // Whether nodes.conf notes that the settings file exists.
   [[nodiscard]] bool has_file() const { return has_file_; }
@@ -34,7 +34,6 @@ class SettingsExchange final : public Part {
   // Runs after every input of the node.
   void update(MonoTime now);
 
-  [[nodiscard]] std::vector<Diagnosis> findings(MonoTime now) const;  // In settings_findings.cc.
   void on_left_cluster() { has_left_cluster_ = true; }
 
  private:
@@ -49,7 +48,7 @@ class SettingsExchange final : public Part {
   void ping_unproven_links(Now now);
   void set_has_file(bool has_file);
   void send_messages(MonoTime now);
-  void log_changes(MonoTime now);
+  void log_acceptors();
 
   const Uses uses_;
   bool has_left_cluster_ = false;  // The record has yet to be retired.
@@ -62,7 +61,6 @@ class SettingsExchange final : public Part {
   std::uint64_t note_barrier_ = 0;  // The Outbox barrier that saves `has_file_`.
   bool is_file_saved_ = false;      // The machine is told once `note_barrier_` is saved too.
   std::vector<NodeId> logged_acceptors_;
-  std::map<std::string, std::uint64_t> sightings_;  // How many checks in a row have had each finding.
 };
 
 }  // namespace skein::member

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include <skein/cluster/node/diagnosis/doctor.h>
+#include <skein/cluster/node/types/names.h>
 
 #include "decisions.h"
 #include "open_slots.h"

@@ -4,7 +4,8 @@
 #include <deque>
 
 #include <skein/base/log_limiter.h>
-#include <skein/cluster/node/diagnosis/doctor.h>
+#include <skein/cluster/node/types/names.h>
+#include <skein/cluster/node/types/sightings.h>
 
 #include "member_part.h"
 #include "slot_news.h"

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include <skein/cluster/node/diagnosis/doctor.h>
+#include <skein/cluster/node/types/names.h>
 
 namespace skein::member {
 

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include <skein/cluster/node/links/twin_probe.h>
-#include "diagnosis/doctor_parts.h"
 
 namespace skein::member {
 
@@ -134,26 +133,6 @@ bool SicknessWatch::may_be_replaced_by(const NodeId& member) const {
   return uses_.reports.peer(member).health && uses_.reports.is_healthy(member) &&
          !conditions_.is_unreachable(member) &&
          !topology_.node(topology_.find(member)).flags.has(NodeFlag::kNoFailover);
-}
-
-// A node that cannot save falls silent and is marked FAIL, so its last report counts while it accepts
-// connections.
-std::vector<Diagnosis> SicknessWatch::findings() const {
-  std::vector<Diagnosis> found;
-  topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    const insync::Sickness sickness = uses_.reports.sickness_of(node.id);
-    if (sickness == insync::Sickness::kNone || (index != kSelf && !links(index).can_send()) ||
-        found.size() == doctor::kNamed)
-      return;
-    const insync::SicknessText text = describe(sickness);
-    found.push_back(
-        {"kSickNode",
-         sickness == insync::Sickness::kSlow ? Severity::kNotice : Severity::kWarning,
-         fmt::format("{} {} is sick: {}", node.is_voter() ? "Primary" : "Node", name_node(node), text.cause),
-         std::string(text.fix),
-         {node.id}});
-  });
-  return found;
 }
 
 }  // namespace skein::member

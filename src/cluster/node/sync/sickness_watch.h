@@ -2,8 +2,6 @@
 // docs/internals/sick-hosts.md).
 #pragma once
 
-#include <skein/cluster/node/diagnosis/doctor_report.h>
-
 #include "state/decisions.h"
 #include "state/member_part.h"
 #include "state/node_quorum.h"
@@ -38,7 +36,6 @@ class SicknessWatch final : public Part {
   // Returns whether this primary must keep the member in the in-sync set, because it may be about to take
   // over.
   [[nodiscard]] bool may_be_replaced_by(const NodeId& member) const;
-  [[nodiscard]] std::vector<Diagnosis> findings() const;
 
  private:
   [[nodiscard]] milliseconds patience() const;

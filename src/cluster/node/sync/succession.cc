@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/assert.h>
-#include <skein/cluster/node/diagnosis/doctor.h>
+#include <skein/cluster/node/types/names.h>
 
 namespace skein::member {
 

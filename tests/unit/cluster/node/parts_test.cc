@@ -82,7 +82,8 @@ Dependencies find_dependencies(const Sources& sources) {
         const fs::path beside = file.parent_path() / header;
         used.insert(without_extension(sources.contains(beside) ? beside : fs::path(header)));
       } else if (const auto named = classes.find(word_after("class ", line)); named != classes.end()) {
-        used.insert(named->second);
+        // knowledge.h names the owners of shared facts, only to give them write access.
+        if (part != "state/knowledge") used.insert(named->second);
       }
     }
     used.erase(part);

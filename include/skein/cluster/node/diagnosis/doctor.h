@@ -18,7 +18,9 @@
 #include <skein/cluster/node/rules/recovery.h>
 #include <skein/cluster/node/shard_record/record.h>
 #include <skein/cluster/node/types/inputs.h>
+#include <skein/cluster/node/types/names.h>
 #include <skein/cluster/node/types/settings.h>
+#include <skein/cluster/node/types/sightings.h>
 #include <skein/cluster/topology/topology.h>
 #include <skein/doctor/finding.h>
 
@@ -29,54 +31,13 @@ namespace forming {
 struct SurveyFinding;
 }
 
-// In the order in which they are told: what stops service first.
-enum class Ailment {
-  kStateFail,
-  kMinority,
-  kNotFormed,
-  kSlotsWithoutOwner,
-  kFailedPrimary,
-  kHoldingBack,
-  kNoWriteLease,
-  kDuplicateId,
-  kSourceNat,
-  kBusPortClosed,
-  kOwnBusPortClosed,
-  kUnansweredMeet,
-  kAddressUnknown,
-  kLoopbackAnnounced,
-  kAnnouncedNameIsNoAddress,
-  kSuspected,
-  kPrimaryLinkDown,
-  kReplicaWithoutData,
-  kReplicaLags,
-  kReplicasNotInSync,
-  kOpenSlots,
-  kOpenSlotsElsewhere,
-  kEqualEpochs,
-  kForgetDeferred,
-  kNoReplica,
-  kShardOnOneHost,
-  kSameHost,
-  kShardInOneZone,
-  kMajorityOnOneHost,
-  kTooFewPrimaries,
-  kFailedNodeKnown,
-  kNoFunctions,
-  kGroupNeedsEveryReplica,
-  kNodeTimeoutLow  // the last one
+// Why a restarted shard is waiting, and how to end the wait.
+struct WaitText {
+  std::string cause;
+  std::string fix;
 };
-[[nodiscard]] std::string_view ailment_name(Ailment ailment);
-
-[[nodiscard]] Severity severity_of(Ailment ailment);
-
-struct Finding {
-  Ailment ailment;
-  std::string text;
-  std::string cure;                // a command wherever there is one
-  NodeIndex about = kNoNode;       // Set instead of `nodes` if the finding is about one node.
-  std::vector<NodeIndex> nodes{};  // As in Diagnosis.
-};
+// `awaited_name` is the name of the node or nodes that the recovery waits for.
+[[nodiscard]] WaitText describe_wait(const RecoveryDecision& decision, std::string_view awaited_name);
 
 // A member's bus connections: opened by this node, and by the member.
 struct LinkFacts {
@@ -88,22 +49,6 @@ struct LinkFacts {
   std::span<const ShownSlot> open_slots = {};
   MonoTime open_since{};
   std::optional<MonoTime> out_failing_since{};  // set while the member answers only on its own link
-};
-
-// A MEET that nobody answered, or not as a node of a cluster does.
-struct LostHandshake {
-  NodeAddress address;
-  bool connected = false;  // somebody accepted the connection
-  MonoTime at;
-  bool by_stranger = false;  // he began it, by a MEET of his own
-};
-
-// One id was seen at two places.
-struct TwinSighting {
-  NodeId id;
-  std::string one;
-  std::string other;
-  MonoTime at;
 };
 
 struct Patient {
@@ -133,10 +78,10 @@ struct Patient {
   DatasetRank own_rank = DatasetRank::of(data.offset);
 };
 
-[[nodiscard]] std::vector<Finding> examine(const Patient& patient);
+[[nodiscard]] std::vector<Diagnosis> examine(const Patient& patient);
 // Of these the bus ports that nobody reaches, this node's or others': kSourceNat, kBusPortClosed and
 // kOwnBusPortClosed.
-[[nodiscard]] std::vector<Finding> examine_bus_ports(const Patient& patient);
+[[nodiscard]] std::vector<Diagnosis> examine_bus_ports(const Patient& patient);
 
 // Returns kNodesUnreachable or kIsolated if any node does not answer.
 [[nodiscard]] std::optional<Diagnosis> examine_unreachable(const Patient& patient);
@@ -146,10 +91,5 @@ struct Patient {
                                                                    const HealthTable& health);
 
 [[nodiscard]] std::vector<NodeId> ids_of(const Topology& topology, std::span<const NodeIndex> nodes);
-
-// "127.0.0.1:7001 (9cf28549)": a node as findings name it.
-[[nodiscard]] std::string name_node(const Node& node);
-// "0-49,100": slots as people write them.
-[[nodiscard]] std::string describe_slots(const SlotBitmap& slots);
 
 }  // namespace skein

@@ -68,13 +68,6 @@ struct RecoveryDecision {
   [[nodiscard]] std::string_view state_name() const;
 };
 
-// The cause of a wait and its fix, for the log and DOCTOR. Both are empty if there is no wait.
-struct WaitText {
-  std::string cause;
-  std::string fix;
-};
-[[nodiscard]] WaitText describe_wait(const RecoveryDecision& decision, std::string_view awaited_name);
-
 class Recovery {
  public:
   // A running node connects to the cluster bus within this time.

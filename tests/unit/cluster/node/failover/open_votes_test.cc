@@ -65,7 +65,7 @@ TEST_F(VoteWithoutOutcome, TheWaitIsToldWithItsCure) {
     EXPECT_EQ(net_.times_logged(i, "votes, and this node does not know the result"), 1u) << i;
     std::string cure;
     for (const auto& finding : net_.node(i).views.doctor_report(net_.now()).findings) {
-      if (finding.name == "kNoWriteLease") cure = finding.cure;
+      if (finding.name() == "kNoWriteLease") cure = finding.cure;
     }
     EXPECT_THAT(cure, testing::HasSubstr("CLUSTER FORGET " + heir_)) << i;
   }
