@@ -24,6 +24,8 @@ constexpr int kReadsPerTurn = 8;
 // How much is given to the system at once. Urgent packets wait for no more than this.
 constexpr std::size_t kPacketsPerWrite = 16;
 constexpr std::size_t kBytesPerWrite = 128 * 1024;
+// Limits how long one link's backlog delays the event loop. It is far more than clients add in one iteration.
+constexpr int kWritesPerTurn = 256;
 constexpr milliseconds kPause{1000};
 // A handshake that fails later has met a process that stands still.
 constexpr seconds kRefusalWithin{5};
@@ -405,6 +407,13 @@ void BusLink::before_wait() {
 }
 
 void BusLink::write() {
+  for (int writes = 0; writes < kWritesPerTurn; ++writes) {
+    if (!write_batch() || (urgent_.empty() && others_.empty())) return;
+  }
+  write_late();
+}
+
+bool BusLink::write_batch() {
   if (auto challenge = guard_.take_challenge(secrets())) {
     owe(unsent_ + challenge->size());
     in_flight_.push_back({std::make_shared<const std::string>(std::move(*challenge)), false});
@@ -418,7 +427,7 @@ void BusLink::write() {
     in_flight_.push_back({queue.front(), is_message, guard_.seal(queue.front(), !is_message, secrets())});
     queue.pop_front();
   }
-  if (in_flight_.empty()) return;
+  if (in_flight_.empty()) return false;
   std::vector<std::string_view> pieces;
   for (const InFlight& packet : in_flight_) {
     if (!packet.front.empty()) pieces.emplace_back(packet.front);
@@ -427,10 +436,8 @@ void BusLink::write() {
   const bool done =
       stream_.send_now(std::move(pieces),
                        [self = shared_from_this()](const asio::error_code& error) { self->written(error); });
-  if (!done) return;
-  count_sent();
-  // The others have their turn before the rest follows.
-  if (!urgent_.empty() || !others_.empty()) write_late();
+  if (done) count_sent();
+  return done;
 }
 
 void BusLink::written(const asio::error_code& error) {

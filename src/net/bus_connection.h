@@ -77,7 +77,10 @@ class BusLink final : public std::enable_shared_from_this<BusLink>, private Loop
   [[nodiscard]] bool take_challenge(std::string_view bytes);
   [[nodiscard]] bool take_packet(std::span<char> packet, bool is_wanted);
   [[nodiscard]] const BusSecrets& secrets() const { return bus_->secrets(); }
+  // Writes until the socket is full or nothing is left.
   void write();
+  // Returns true if it has written some packets completely.
+  bool write_batch();
   // Together with what else is sent before the loop waits.
   void write_late();
   void before_wait() override;

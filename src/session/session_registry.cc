@@ -29,6 +29,10 @@ void SessionRegistry::remove(Session& session) {
   }
 }
 
+SessionRegistry::Walk SessionRegistry::after(std::uint64_t id) const {
+  return Walk(*this, static_cast<std::size_t>(position(places_, id + 1) - places_.begin()));
+}
+
 void SessionRegistry::close_gaps() const {
   std::erase_if(places_, [](const Place& place) { return place.session == nullptr; });
   gaps_ = 0;

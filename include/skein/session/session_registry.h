@@ -36,17 +36,21 @@ class SessionRegistry {
       std::size_t at_;
     };
 
-    explicit Walk(const SessionRegistry& registry) : registry_(registry) { ++registry_.walks_; }
+    explicit Walk(const SessionRegistry& registry, std::size_t first = 0)
+        : registry_(registry), first_(first) {
+      ++registry_.walks_;
+    }
     Walk(const Walk&) = delete;
     Walk& operator=(const Walk&) = delete;
     ~Walk() {
       if (--registry_.walks_ == 0 && registry_.gaps_ != 0) registry_.close_gaps();
     }
-    [[nodiscard]] Iterator begin() const { return {registry_, 0}; }
+    [[nodiscard]] Iterator begin() const { return {registry_, first_}; }
     [[nodiscard]] static std::nullptr_t end() { return nullptr; }
 
    private:
     const SessionRegistry& registry_;
+    std::size_t first_;
   };
 
   [[nodiscard]] std::uint64_t next_id() { return ++last_id_; }
@@ -58,6 +62,8 @@ class SessionRegistry {
   [[nodiscard]] Session* find_present(std::int64_t id) const;
   // Oldest first.
   [[nodiscard]] Walk all() const { return Walk(*this); }
+  // Like all(), but only the sessions with a higher ID.
+  [[nodiscard]] Walk after(std::uint64_t id) const;
   [[nodiscard]] std::size_t size() const { return places_.size() - gaps_; }
   [[nodiscard]] ClientTotals& totals() { return totals_; }
 

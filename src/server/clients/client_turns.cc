@@ -358,7 +358,16 @@ void ClientTurns::check_limits(MonoTime now) {
   }
   constexpr seconds kReplicaHandshakeTime{5};
   const seconds idle = parts_.settings.timeout;
-  for (Session* session : parts_.sessions.all()) {
+  constexpr std::size_t kMinVisits = 200;
+  const auto elapsed = std::clamp<nanoseconds>(now - std::exchange(limits_checked_at_, now), {}, seconds{1});
+  const auto share =
+      static_cast<std::size_t>(elapsed * static_cast<std::int64_t>(parts_.sessions.size()) / seconds{1});
+  std::size_t visits = std::max(kMinVisits, share + 1);
+  for (Session* session : parts_.sessions.after(std::exchange(limits_checked_until_, 0))) {
+    if (visits-- == 0) {
+      limits_checked_until_ = session->id() - 1;
+      break;
+    }
     if (session->is_primary_link || session->is_replica())
       continue;  // their timeouts and limits are of another kind
     Client& client = Client::of(*session);

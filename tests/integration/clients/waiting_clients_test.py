@@ -39,6 +39,16 @@ class WaitingClients(MigrationTest):
             with self.subTest(threads=threads), Server(tcp_backlog=1024, io_threads=threads) as server:
                 self.assertEqual(WORKERS, self.push_and_kill(server, WORKERS) + server.ask("LLEN", "b"))
 
+    def test_the_timeout_reaches_clients_behind_many_blocked_ones(self):
+        server = self.enterContext(Server(tcp_backlog=1024))
+        for _ in range(WORKERS):
+            self.enterContext(server.connect()).send(request_bytes("BLPOP", "b", 0))
+        wait_info(server, blocked_clients=str(WORKERS))
+        idle = self.enterContext(server.connect())
+        server.ask("CONFIG", "SET", "timeout", 1)
+        with self.assertRaises(Closed):
+            idle.read_reply()
+
     def test_uncommitted_jobs_do_not(self):
         self.start(sync_replication="yes", min_sync_replicas=1, cluster_node_timeout=60000)
         wait_until(lambda: self.source.ask("SET", "{b}ready", 1), 30, "the replica to be in sync")

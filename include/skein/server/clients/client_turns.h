@@ -71,7 +71,8 @@ class ClientTurns final : public ClientHandler {
   void close_all();
   // A client that was closed while its call ran long goes now.
   void let_go_closed() { clients_.let_go_closed(); }
-  // Cuts clients over their output limits and idle ones. From the cron.
+  // Disconnects clients that are idle or over their output limits. Call it each tick. With many clients, each
+  // call visits only a share of them, so that a round takes about a second.
   void check_limits(MonoTime now);
 
   [[nodiscard]] ClientNet& net() { return net_; }
@@ -127,6 +128,8 @@ class ClientTurns final : public ClientHandler {
   std::set<SuspendReason> postponed_;  // to be resumed when a call that runs long has ended
   bool in_turn_ = false;
   std::uint64_t query_limit_disconnections_ = 0;
+  MonoTime limits_checked_at_{};
+  std::uint64_t limits_checked_until_ = 0;  // The next check_limits() continues after this client ID.
 };
 
 }  // namespace skein
