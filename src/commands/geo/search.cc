@@ -37,6 +37,12 @@ class GeoAmbiguity {
                         std::isalpha(static_cast<unsigned char>(word[0])) == 0 && is_nonstandard_float(word));
   }
 
+  // Servers treat scores outside the range of geohashes differently.
+  void check_scores(const ZsetView& locations) {
+    constexpr double kEndOfGeohashes = 0x1p52;
+    is_found_ = is_found_ || locations.rank_of_score(0, false) != 0 ||
+                locations.rank_of_score(kEndOfGeohashes, false) != locations.size();
+  }
   void check_edge(geo::Point point) { is_found_ = is_found_ || inner_.has(point) != outer_.has(point); }
   // `matches` are sorted up to `count`, and the others are left out.
   void check_limit(std::span<const GeoMatch> matches, std::size_t count, bool is_any) {
@@ -75,6 +81,7 @@ std::vector<GeoMatch> find_geo_matches(const ZsetView& locations, const GeoSearc
   const std::size_t step = std::min<std::size_t>(limit, 64);
   std::vector<GeoMatch> found;
   found.reserve(step);
+  if (ambiguity != nullptr) ambiguity->check_scores(locations);
   const geo::Cover cover = geo::cover(options.area);
   const geo::AreaTest area(options.area);
   for (std::size_t i = 0; i < cover.count && found.size() < limit; ++i) {

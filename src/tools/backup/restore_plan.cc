@@ -229,9 +229,11 @@ class RestorePlanner {
     // A backup's manifest has been checked already.
     if (std::ranges::all_of(used_, [&](Index i) { return are_in_one_backup(i, used_.front()); })) return true;
     SlotBitmap covered;
+    SlotBitmap recorded;  // These slots are covered even without keys, so they would distort the statistics.
     std::vector<Index> shards;
     for (const Index i : used_) {
       covered = covered | covered_slots(i);
+      if (data(i).owned) recorded = recorded | data(i).owned->slots;
       if (!data(i).owned || !data(i).owned->slots.empty()) shards.push_back(i);
     }
     const SlotBitmap missing = backup::every_slot() - covered;
@@ -256,7 +258,7 @@ class RestorePlanner {
           .push_back(
               fmt::format("no file has slots {}, so a shard's file is missing or older than a slot migration",
                           format_slot_ranges(missing)));
-    } else if (shards.size() > 1 && has_exclusive_range(missing, covered)) {
+    } else if (shards.size() > 1 && has_exclusive_range(missing, covered - recorded)) {
       const bool is_cluster = std::ranges::any_of(shards, [&](Index i) {
         return i != shards.front() && are_different_shards(data(shards.front()), data(i));
       });

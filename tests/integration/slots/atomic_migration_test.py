@@ -337,7 +337,7 @@ class Stalling(Steps):
         self.finding = wait_finding(self.source, "kHandoverStalled")
         self.assertTrue(waiting.read_reply().startswith(b"-CLUSTERDOWN"))
         self.assertEqual("100", info(self.source)["cluster_slots_blocked"])
-        self.assertIn("cannot finish, because the target", self.source.log())
+        wait_until(lambda: "cannot finish, because the target" in self.source.log(), 10, "the log to name the cause")
 
     def test_the_job_settles_when_the_target_returns(self):
         resume(*self.servers)
