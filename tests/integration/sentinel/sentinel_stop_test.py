@@ -39,7 +39,10 @@ class HandsOver(Stopped):
             self.assertEqual(["master", "slave"], self.roles())
             promoted = self.heir()
             self.assertEqual(str(counted.result(10)).encode(), self.again(lambda: promoted.ask("GET", "count")))
-        wait_until(lambda: self.all_say(port=str(promoted.port), config_epoch="1"), 30, "the Sentinels to report the new primary")
+        wait_until(lambda: self.all_say(port=str(promoted.port)), 30, "the Sentinels to report the new primary")
+        # The epoch need not be 1, because a leader skips some if another Sentinel has not answered yet.
+        self.assertEqual(1, len({sentinel.facts()["config-epoch"] for sentinel in self.sentinels}))
+        self.assertEqual(1, sum(sentinel.log().count("+elected-leader") for sentinel in self.sentinels))
 
     def test_immediately_restarted_old_primary_refuses_writes(self):
         self.assertEqual(0, self.primary.terminate())
