@@ -3,6 +3,8 @@ add_executable(skein-loadgen loadgen.cc)
 target_link_libraries(skein-loadgen PRIVATE skein_flags ssl crypto)
 add_executable(skein-probe probe.cc)
 target_link_libraries(skein-probe PRIVATE skein_flags)
+add_executable(skein-delay packet_delay.cc)
+target_link_libraries(skein-delay PRIVATE skein_flags)
 # stalls.py preloads this library into each server.
 add_library(stall_meter MODULE stall_meter.cc)
 set_target_properties(stall_meter PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)

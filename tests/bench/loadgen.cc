@@ -14,8 +14,10 @@
 #include <algorithm>
 #include <chrono>
 #include <deque>
+#include <fstream>
 #include <optional>
 #include <random>
+#include <sstream>
 #include <utility>
 #include <vector>
 
@@ -28,7 +30,7 @@ namespace {
 
 using SteadyClock = std::chrono::steady_clock;
 
-enum class Mode { kGet, kSet, kMixed, kPrefill, kWords };
+enum class Mode { kGet, kSet, kMixed, kPrefill, kWords, kMix };
 
 constexpr std::size_t kShortValue = 16;
 
@@ -52,6 +54,7 @@ struct Options {
   bool measures_latency = false;
   Mode mode = Mode::kGet;
   std::vector<std::string> words;  // kWords: the call, with kAnyNumber for a random one
+  std::string mix;                 // The path of a file that read_mix accepts.
   std::string beginning;           // calls that each connection begins with
   std::vector<int> pids;           // whose CPU time is told
 };
@@ -83,6 +86,28 @@ std::string render_words(const std::vector<std::string>& words) {
   return request;
 }
 
+// A step of a mix is one or more commands that are sent together. It counts as one operation.
+struct Step {
+  std::string bytes;
+  unsigned replies = 0;
+};
+
+// Each line of the file is a step, with tabs between its commands and spaces between their arguments.
+std::vector<Step> read_mix(const std::string& path) {
+  std::vector<Step> steps;
+  std::ifstream file(path);
+  for (std::string line; std::getline(file, line);) {
+    Step& step = steps.emplace_back();
+    std::istringstream commands(line);
+    for (std::string command; std::getline(commands, command, '\t'); ++step.replies) {
+      std::istringstream words(command);
+      step.bytes += render_words({std::istream_iterator<std::string>(words), {}});
+    }
+  }
+  if (steps.empty()) give_up(path);
+  return steps;
+}
+
 // Where batches of requests come from: a ring of random ones rendered beforehand, or, when
 // filling, each key once in turn.
 class Requests {
@@ -92,6 +117,10 @@ class Requests {
     if (options.mode == Mode::kPrefill) return;
     if (options.mode == Mode::kWords) {
       render_calls();
+      return;
+    }
+    if (options.mode == Mode::kMix) {
+      render_steps(read_mix(options.mix));
       return;
     }
     const std::size_t largest = options.mode == Mode::kGet ? 64 : options.value_size + 64;
@@ -121,6 +150,11 @@ class Requests {
     return std::string_view(bytes_).substr(from, starts_[next_] - from);
   }
 
+  // Returns the number of replies to the last `count` requests that were taken.
+  [[nodiscard]] unsigned replies_to(unsigned count) const {
+    return replies_before_.empty() ? count : replies_before_[next_] - replies_before_[next_ - count];
+  }
+
  private:
   // As many as there are keys by default; a longer ring would only cost memory.
   static constexpr std::uint64_t kRingRequests = 1'000'000;
@@ -140,6 +174,22 @@ class Requests {
            at = bytes_.find(kAnyNumber, at + kDigits)) {
         write_number(bytes_.data() + at, random_key());
       }
+    }
+    starts_.push_back(bytes_.size());
+  }
+
+  // Draws steps at random. All keys of one step get the same number.
+  void render_steps(const std::vector<Step>& steps) {
+    constexpr std::size_t kRingSteps = 50'000;
+    replies_before_.push_back(0);
+    while (starts_.size() < kRingSteps + options_.pipeline) {
+      const Step& step = steps[random_() % steps.size()];
+      const std::uint64_t key = random_key();
+      starts_.push_back(bytes_.size());
+      bytes_ += step.bytes;
+      replies_before_.push_back(replies_before_.back() + step.replies);
+      for (std::size_t at = starts_.back(); (at = bytes_.find(kAnyNumber, at)) != std::string::npos;)
+        write_number(bytes_.data() + at, key);
     }
     starts_.push_back(bytes_.size());
   }
@@ -164,10 +214,11 @@ class Requests {
   std::size_t next_ = 0;
   std::string bytes_;
   std::vector<std::size_t> starts_;
+  std::vector<unsigned> replies_before_;  // For a mix, the number of replies to the ring before each step.
 };
 
 struct Tally {
-  std::uint64_t replies = 0;
+  std::uint64_t operations = 0;
   std::uint64_t misses = 0;
   std::uint64_t errors = 0;
   std::string first_error;
@@ -239,11 +290,11 @@ class Load {
     for (Connection& connection : connections_) on_idle(connection);
     std::vector<epoll_event> events(connections_.size());
     while (busy_ > 0 || (options_.rate > 0 && budget_ > 0)) {
-      // The intervals are shorter than a timer's resolution, so a fixed rate needs polling.
       const bool polls = options_.rate > 0 && budget_ > 0;
       if (polls) send_due_batches();
+      const timespec timeout = polls ? time_until_due() : timespec{.tv_sec = 30, .tv_nsec = 0};
       const int ready =
-          ::epoll_wait(poll_, events.data(), static_cast<int>(events.size()), polls ? 0 : 30'000);
+          ::epoll_pwait2(poll_, events.data(), static_cast<int>(events.size()), &timeout, nullptr);
       if (ready < 0 && errno == EINTR) continue;
       if (ready <= 0 && !polls) {
         fmt::print(stderr, "no reply for 30 seconds\n");
@@ -264,9 +315,12 @@ class Load {
     connection.fd = connect_to(options_.host, options_.port);
     if (!options_.identity.empty()) connection.tls.emplace(connection.fd, options_.identity);
     if (!options_.password.empty()) {
-      send_all(connection.fd, fmt::format("AUTH {}\r\n", options_.password));
+      const std::string request = fmt::format("AUTH {}\r\n", options_.password);
+      connection.tls ? static_cast<void>(connection.tls->send(request)) : send_all(connection.fd, request);
       char reply[64];
-      if (::recv(connection.fd, reply, sizeof reply, 0) <= 0 || reply[0] != '+') give_up("AUTH");
+      const ssize_t got = connection.tls ? connection.tls->receive(reply, sizeof reply)
+                                         : ::recv(connection.fd, reply, sizeof reply, 0);
+      if (got <= 0 || reply[0] != '+') give_up("AUTH");
     }
     if (!options_.beginning.empty()) ask_all(connection.fd, options_.beginning);
     ::fcntl(connection.fd, F_SETFL, O_NONBLOCK);
@@ -284,6 +338,16 @@ class Load {
     options_.rate > 0 ? idle_.push_back(&connection) : send_batch(connection);
   }
 
+  // At a high rate the intervals are shorter than a timer's resolution, so the loop polls.
+  [[nodiscard]] timespec time_until_due() const {
+    constexpr double kMaxTimedRate = 5000;
+    if (options_.rate > kMaxTimedRate * options_.pipeline) return {};
+    if (idle_.empty()) return {.tv_sec = 1, .tv_nsec = 0};
+    const std::int64_t left =
+        std::clamp<std::int64_t>((next_due_ - SteadyClock::now()).count(), 0, 999'999'999);
+    return {.tv_sec = 0, .tv_nsec = left};
+  }
+
   void send_due_batches() {
     const auto interval = std::chrono::duration_cast<SteadyClock::duration>(
         std::chrono::duration<double>(options_.pipeline / options_.rate));
@@ -299,8 +363,9 @@ class Load {
     const auto count = static_cast<unsigned>(std::min<std::uint64_t>(options_.pipeline, budget_));
     if (count == 0) return;
     if (budget_ != UINT64_MAX) budget_ -= count;
-    connection.awaited = count;
+    tally_.operations += count;
     connection.unsent = requests_.take(count, connection.own_requests);
+    connection.awaited = requests_.replies_to(count);
     ++busy_;
     if (options_.measures_latency) connection.batch_sent = SteadyClock::now();
     flush(connection);
@@ -347,7 +412,6 @@ class Load {
       connection.has_begun = false;
       if (connection.is_push) continue;
       --connection.awaited;
-      ++tally_.replies;
     }
     connection.partial_reply.assign(left);
     if (was_busy && connection.awaited == 0) {
@@ -378,7 +442,7 @@ class Load {
       "              [-r keys] [-d value size] [-f first key] [-e expire seconds] [-s seed] [-i server pid]\n"
       "              [-b a call that each connection begins with]... | [-T a file with certificate and key, for TLS]\n"
       "              [-l, to measure the round-trip time of a pipeline] [-R requests per second]\n"
-      "              [a call, with __rand_int__ for one of the keys' numbers]\n");
+      "              [a call, with __rand_int__ for one of the keys' numbers | -M a file with a mix of calls]\n");
   std::exit(2);
 }
 
@@ -393,13 +457,14 @@ Mode parse_mode(std::string_view name) {
 Options parse_options(int argc, char** argv) {
   Options options;
   int letter = 0;
-  while ((letter = ::getopt(argc, argv, "+h:p:a:c:P:n:t:w:W:m:r:d:f:e:s:i:b:T:R:l")) != -1) {
+  while ((letter = ::getopt(argc, argv, "+h:p:a:c:P:n:t:w:W:m:r:d:f:e:s:i:b:T:R:M:l")) != -1) {
     const auto number = [] { return std::strtoull(optarg, nullptr, 10); };
     switch (letter) {
       case 'h': options.host = optarg; break;
       case 'p': options.port = static_cast<std::uint16_t>(number()); break;
       case 'a': options.password = optarg; break;
       case 'T': options.identity = optarg; break;
+      case 'M': options.mix = optarg; break;
       case 'l': options.measures_latency = true; break;
       case 'c': options.connections = static_cast<unsigned>(number()); break;
       case 'P': options.pipeline = static_cast<unsigned>(number()); break;
@@ -421,9 +486,10 @@ Options parse_options(int argc, char** argv) {
   }
   options.words.assign(argv + optind, argv + argc);
   if (!options.words.empty()) options.mode = Mode::kWords;
+  if (!options.mix.empty()) options.mode = Mode::kMix;
   if (options.mode == Mode::kPrefill) options.operations = options.keys;
   if (options.operations == 0 && options.seconds <= 0) usage();
-  if (!options.identity.empty() && !(options.password.empty() && options.beginning.empty())) usage();
+  if (!options.identity.empty() && !options.beginning.empty()) usage();
   if (options.connections == 0 || options.pipeline == 0 || options.keys == 0) usage();
   return options;
 }
@@ -445,7 +511,7 @@ int run(const Options& options) {
       R"({{"ops": {}, "seconds": {:.6f}, "cpu_ns": {}, "main_cpu_ns": {}, "misses": {}, "errors": {}, )"
       R"("p50_ns": {}, "p99_ns": {}, "max_ns": {}}})"
       "\n",
-      tally.replies, took.count(), cpu, main_thread_cpu_time(options.pids) - main_cpu_before, tally.misses,
+      tally.operations, took.count(), cpu, main_thread_cpu_time(options.pids) - main_cpu_before, tally.misses,
       tally.errors, percentile(times, 50), percentile(times, 99), percentile(times, 100));
   if (tally.errors) fmt::print(stderr, "first error: {}\n", tally.first_error);
   return tally.errors ? 1 : 0;
