@@ -168,7 +168,7 @@ RewritePlan RewriteMachine::advance(const CronPrepared& step, const Results&, co
   if (turns_.may_start(facts.peers, facts.size, step.now)) return rewrite_grown(step.now, facts);
   if (was_waiting || !turns_.awaits_peer()) return {};
   std::string text = fmt::format(
-      "Delaying the automatic AOF rewrite for at most {} s, because another node of this shard is rewriting. "
+      "Delaying the automatic AOF rewrite for at most {} s, because another node of this shard is rewriting or saving. "
       "BGREWRITEAOF starts it at once",
       RewriteTurns::kLongestWait.count());
   return {.effects = {Say{Say::Level::kNotice, std::move(text)}}};

@@ -42,6 +42,8 @@ void NestedCalls::run(const Command& command, std::span<const std::string_view> 
   dispatcher_.parts_.stats.nested_ticks += dispatcher_.ticks_ - before;
 }
 
+void NestedCalls::on_redirected() const { dispatcher_.parts_.listeners.tell_redirected(caller_.session); }
+
 bool NestedCalls::reject_if_denied(const Command& command, std::span<const std::string_view> arguments) {
   const Session& session = caller_.session;
   if (!session.shuts(gate::kRights)) [[likely]]

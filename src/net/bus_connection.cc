@@ -11,6 +11,7 @@
 #include <skein/base/assert.h>
 #include <skein/base/clock.h>
 #include <skein/base/host_text.h>
+#include <skein/cluster/bus/message_batch.h>
 #include <skein/cluster/bus/packet.h>
 #include <skein/net/socket_options.h>
 #include <skein/tls/session.h>
@@ -26,6 +27,8 @@ constexpr std::size_t kPacketsPerWrite = 16;
 constexpr std::size_t kBytesPerWrite = 128 * 1024;
 // Limits how long one link's backlog delays the event loop. It is far more than clients add in one iteration.
 constexpr int kWritesPerTurn = 256;
+// Messages of this size are worth a write of their own.
+constexpr std::size_t kMinUndelayedBytes = 4UL * 1024;
 constexpr milliseconds kPause{1000};
 // A handshake that fails later has met a process that stands still.
 constexpr seconds kRefusalWithin{5};
@@ -210,7 +213,7 @@ void BusLink::read() {
     if (got < buffer.size()) break;
   }
   // At the end, so that an answer on this link has taken the acknowledgement along.
-  stream_.options().acknowledge_at_once();
+  if (std::exchange(has_urgent_input_, false)) stream_.options().acknowledge_at_once();
   if (!is_strangers() || bus_->may_read_stranger(key_)) read_later();
 }
 
@@ -314,7 +317,10 @@ bool BusLink::take_challenge(std::string_view bytes) {
 
 bool BusLink::take_packet(std::span<char> packet, bool is_wanted) {
   const std::string_view bytes(packet.data(), packet.size());
-  const NodeId sender = secrets().empty() ? NodeId{} : sender_of(bytes);
+  const bool is_batch = is_message_batch(bytes);
+  if (!is_batch) last_sender_ = sender_of(bytes);
+  has_urgent_input_ = has_urgent_input_ || !is_batch;
+  const NodeId sender = secrets().empty() ? NodeId{} : last_sender_;
   const MonoTime now = secrets().empty() ? MonoTime{} : read_boot_clock();
   const bool must_be_signed =
       !sender.is_none() && bus_->signers_.must_sign(sender, now, bus_->settings_.strangers_patience);
@@ -322,7 +328,7 @@ bool BusLink::take_packet(std::span<char> packet, bool is_wanted) {
   // Messages may have waited for this proof.
   if (guard_.has_challenge_due() || (verdict == GuardVerdict::kSigned && !others_.empty())) write_late();
   if (verdict == GuardVerdict::kSigned) {
-    bus_->signers_.on_signed(signer_, sender, guard_.peer_secrets(), now);
+    if (!is_batch) bus_->signers_.on_signed(signer_, sender, guard_.peer_secrets(), now);
   } else if (verdict != GuardVerdict::kUnverified) {
     ++bus_->packets_refused_;
     if (verdict == GuardVerdict::kDropped) return true;
@@ -330,7 +336,8 @@ bool BusLink::take_packet(std::span<char> packet, bool is_wanted) {
     return false;
   }
   if (!std::exchange(is_answered_, true) && !accepted_) bus_->refusals_.on_answered(place_);
-  if (is_wanted) bus_->owner_.on_bus_packet(key_, remote_ip_, local_ip_, bytes);
+  if (is_wanted && is_batch) bus_->owner_.on_bus_messages(key_, last_sender_, bytes);
+  if (is_wanted && !is_batch) bus_->owner_.on_bus_packet(key_, remote_ip_, local_ip_, bytes);
   return !is_dropped();
 }
 
@@ -393,7 +400,7 @@ void BusLink::send(Bytes bytes, bool urgent) {
   if (!up_ || !in_flight_.empty()) return;
   // An answer leaves at once, messages and whatever else comes in a burst in one piece.
   if (urgent && !is_late_) write();
-  write_late();
+  if (urgent || unsent_messages_ >= kMinUndelayedBytes || !bus_->delay_messages(key_)) write_late();
 }
 
 void BusLink::write_late() {
@@ -403,6 +410,7 @@ void BusLink::write_late() {
 
 void BusLink::before_wait() {
   is_late_ = false;
+  if (!is_dropped() && !others_.empty()) bus_->messages_written_at_ = read_boot_clock();
   if (up_ && !failing_ && !is_dropped() && in_flight_.empty()) write();
 }
 
@@ -448,6 +456,8 @@ void BusLink::written(const asio::error_code& error) {
   if (error) return fail();
   count_sent();
   if (!failing_) write();
+  // The socket was full and has taken more, so the peer is reading.
+  if (!is_dropped()) bus_->on_progress(key_, unsent_messages_ > Bus::kMaxMessageLag, last_sent_);
 }
 
 void BusLink::count_sent() {

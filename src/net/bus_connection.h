@@ -45,6 +45,8 @@ class BusLink final : public std::enable_shared_from_this<BusLink>, private Loop
   [[nodiscard]] bool is_vouched_for() const { return vouched_; }
   // It may be read again.
   void resume() { read_later(); }
+  // Together with what else is sent before the loop waits.
+  void write_late();
   void end_with(BusTrouble trouble);
   void follow_settings();
   [[nodiscard]] bool is_signed() const { return guard_.is_proven(); }
@@ -81,8 +83,6 @@ class BusLink final : public std::enable_shared_from_this<BusLink>, private Loop
   void write();
   // Returns true if it has written some packets completely.
   bool write_batch();
-  // Together with what else is sent before the loop waits.
-  void write_late();
   void before_wait() override;
   void written(const asio::error_code& error);
   void count_sent();
@@ -115,6 +115,8 @@ class BusLink final : public std::enable_shared_from_this<BusLink>, private Loop
   bool vouched_ = false;
   LinkGuard guard_;
   NodeId signer_;
+  NodeId last_sender_;             // The last packet with a full header came from this node.
+  bool has_urgent_input_ = false;  // The current read has had such a packet.
   std::deque<Bytes> urgent_;
   std::deque<Bytes> others_;
   struct InFlight {

@@ -127,6 +127,8 @@ void Bus::tick(MonoTime now) {
     if (now - link->since() <= settings_.strangers_patience) break;
     link->end_with(BusTrouble::kNoMember);
   }
+  const auto has_stalled = [&](const auto& link) { return now - link.second >= kLagTimeout; };
+  if (std::erase_if(lagging_, has_stalled) != 0 && lagging_.empty()) owner_.on_bus_caught_up();
   strangers_packets_ = 0;
   for (const BusKey key : std::exchange(unread_, {})) {
     if (const auto at = links_.find(key); at != links_.end()) at->second->resume();
@@ -168,6 +170,32 @@ Bus::Protection Bus::protection_of(BusKey link) const {
 void Bus::send(BusKey key, std::shared_ptr<const std::string> bytes, bool urgent) {
   const auto at = links_.find(key);
   if (at != links_.end()) at->second->send(std::move(bytes), urgent);
+}
+
+// A write costs this node and its peer far more than a message does. A message that follows closely on others
+// therefore waits for further ones, as with Nagle's algorithm, but only for a fixed time.
+bool Bus::delay_messages(BusKey link) {
+  constexpr microseconds kDelay{200};
+  if (delayed_.empty()) {
+    if (read_boot_clock() - messages_written_at_ >= kDelay) return false;
+    delay_timer_.expires_after(kDelay);
+    delay_timer_.async_wait([this, running = running_](const asio::error_code& error) {
+      if (error || !*running) return;
+      for (const BusKey key : std::exchange(delayed_, {})) {
+        if (const auto at = links_.find(key); at != links_.end()) at->second->write_late();
+      }
+    });
+  }
+  if (std::ranges::find(delayed_, link) == delayed_.end()) delayed_.push_back(link);
+  return true;
+}
+
+void Bus::on_progress(BusKey link, bool is_lagging, MonoTime now) {
+  if (is_lagging) {
+    lagging_[link] = now;
+  } else if (lagging_.erase(link) != 0 && lagging_.empty()) {
+    owner_.on_bus_caught_up();
+  }
 }
 
 void Bus::lost(BusKey key) {

@@ -379,6 +379,26 @@ bool ClientConnection::flush(Output& output) {
   return output.empty();
 }
 
+std::size_t ClientConnection::flush_prefix(Output& output, std::size_t size) {
+  std::size_t left = size;
+  while (left != 0) {
+    constexpr std::size_t kPieces = 32;
+    std::array<std::string_view, kPieces> pieces;
+    std::size_t count = 0;
+    std::size_t gathered = 0;
+    output.for_each_piece(kPieces, [&](std::string_view piece) {
+      if (gathered == left) return;
+      pieces[count] = piece.substr(0, left - gathered);
+      gathered += pieces[count++].size();
+    });
+    const std::size_t sent = send({pieces.data(), count});
+    if (sent == 0) break;
+    output.consume(sent);
+    left -= sent;
+  }
+  return size - left;
+}
+
 std::size_t ClientConnection::send(std::span<const std::string_view> pieces) {
   if (writing_ || !is_open() || pieces.empty()) return 0;
   std::size_t size = 0;

@@ -30,7 +30,8 @@ Components::Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEve
              [this](std::string_view cause, std::string_view line) {
                log.rate_limited(cause, LogLevel::kNotice, line, kAuditBurst);
              }),
-      turns({loop, dispatcher, keyspace, sessions, watch, waiting, config.settings(), facts, turn,
+      turns({loop, dispatcher, keyspace, call_listeners, sessions, watch, waiting, config.settings(), facts,
+             turn,
              [this](std::string_view cause, LogLevel level, std::string_view line) {
                log.rate_limited(cause, level, line);
              }}),
@@ -38,7 +39,7 @@ Components::Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEve
       append_only({loop, config, keyspace, dispatcher, facts, turns, stats, snapshots, loading, replication,
                    jobs, log},
                   [this] { refresh_gates(); }),
-      sync_commit({config, log, keyspace, facts, gates, call_listeners, turns, replication.stream(), lease,
+      sync_commit({config, log, keyspace, facts, gates, turns, replication.stream(), lease,
                    [this](std::vector<ReplicaAck>& links) {
                      replication.replicas().for_each_session([&](const ReplicaSession& replica) {
                        if (!replica.token.empty())

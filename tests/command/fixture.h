@@ -91,7 +91,8 @@ class RecordedActions : public ClientActions,
   void carry_out_command() override;
   void carry_out_slot_move() override { carry_out_command(); }
   [[nodiscard]] std::uint64_t messages_dropped() const override { return 0; }
-  void publish(std::string_view channel, std::string_view message, bool to_shard) override {
+  void publish(Session& /*publisher*/, std::string_view channel, std::string_view message,
+               bool to_shard) override {
     asked.push_back(fmt::format("publish {} {}{}", channel, message, to_shard ? " to the shard" : ""));
   }
   [[nodiscard]] bool is_saved() const override { return true; }

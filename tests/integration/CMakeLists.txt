@@ -76,6 +76,7 @@ integration_test(cluster/forming_test 240 SHARDS 2)
 integration_test(cluster/membership_test 180)
 integration_test(cluster/node_identity_test 180 SHARDS 2)
 integration_test(cluster/placement_test 180 ARGS Hosts ReplicaMigration)
+integration_test(cluster/publish_burst_test 60 HEAVY)
 integration_test(cluster/removed_node_test 120)
 integration_test(cluster/seed_names_test 180)
 

@@ -642,6 +642,12 @@ plant(cluster/node/rules/replacement.cc
 plant(cluster/node/rules/replacement.cc
   [[const bool is_failover =]]
   [[const bool is_failover = sim::planted.every_fork_is_a_tail ? true :]])
+plant(replication/commit/held_parts.cc
+  [[newest->offset >= offset;]]
+  [[(newest->offset >= offset || sim::planted.extend_no_hold);]])
+plant(replication/commit/held_parts.cc
+  [[part.offset <= committed;]]
+  [[(part.offset <= committed || sim::planted.release_all_parts);]])
 plant(replication/commit/uncommitted_keys.cc
   [[changed_at_[bucket] = latest_ = end;]]
   [[changed_at_[bucket] = latest_ = sim::planted.assign_previous_offset ? latest_ : end;]])

@@ -311,6 +311,8 @@ TEST(PlantedSyncBug, EachOmittedRuleIsCaught) {
       {&PlantedBugs::assign_previous_offset, "uncommitted_write_is_read"},
       {&PlantedBugs::commit_inherited_keys, "inherited_write_is_read"},
       {&PlantedBugs::release_past_commit, "lagging_member_is_promoted"},
+      {&PlantedBugs::extend_no_hold, "pipeline_is_partly_committed"},
+      {&PlantedBugs::release_all_parts, "pipeline_is_partly_committed"},
       {&PlantedBugs::clear_keys_while_serving, "uncommitted_write_is_read"},
       {&PlantedBugs::read_without_replicas, "uncommitted_write_is_read"},
       {&PlantedBugs::remove_before_chosen, "removal_is_not_chosen"},

@@ -1,5 +1,6 @@
-// Makes the nodes of a shard take turns with their automatic AOF rewrites. Their files grow alike, so they
-// would otherwise all fork, and reach their peak of memory and disk traffic, at the same time.
+// Makes the nodes of a shard take turns with their automatic AOF rewrites and saves. They get the same
+// writes, so they would otherwise all fork, and reach their peak of memory and disk traffic, at the same
+// time.
 #pragma once
 
 #include <skein/base/shard_peers.h>
@@ -16,15 +17,16 @@ class RewriteTurns {
   static constexpr milliseconds kDelayPerRank{500};
   static constexpr seconds kLongestWait{600};
 
-  // Call it periodically while a rewrite is due. The wait also ends when the AOF has grown by another
+  // Call it periodically while a rewrite or save is due. The wait also ends when the AOF has grown by another
   // quarter.
-  bool may_start(const ShardPeers& peers, std::uint64_t aof_size, MonoTime now) {
+  bool may_start(const ShardPeers& peers, std::uint64_t aof_size, MonoTime now,
+                 seconds longest_wait = kLongestWait) {
     if (!wait_) wait_ = Wait{now, now, aof_size + (aof_size / 4)};
     if (peers.is_any_rewriting) {
       wait_->idle_since = now;
       wait_->has_seen_rewrite = true;
     }
-    if (now - wait_->since >= kLongestWait || aof_size > wait_->max_size) return true;
+    if (now - wait_->since >= longest_wait || aof_size > wait_->max_size) return true;
     return !peers.is_any_rewriting && now - wait_->idle_since >= kDelayPerRank * static_cast<int>(peers.rank);
   }
   // Returns whether a due rewrite has had to wait for that of another node.

@@ -6,6 +6,7 @@
 namespace skein {
 
 struct Call;
+class Session;
 
 class CallListener {
  public:
@@ -13,6 +14,8 @@ class CallListener {
   // Called after a command has written its reply, but before the reply is sent. The commands in a transaction
   // are reported before their EXEC.
   virtual void on_called(const Call& call) = 0;
+  // Called when the cluster refuses a script's command, which can depend on whether its keys exist.
+  virtual void on_redirected_in_script(const Session& /*session*/) {}
 };
 
 // The registered command observers. Each one slows down every command, so they register only while needed.
@@ -27,6 +30,9 @@ class CallListeners {
   void stop(CallListener& listener) { std::erase(listeners_, &listener); }
   void tell(const Call& call) const {
     for (CallListener* const listener : listeners_) listener->on_called(call);
+  }
+  void tell_redirected(const Session& session) const {
+    for (CallListener* const listener : listeners_) listener->on_redirected_in_script(session);
   }
 
  private:

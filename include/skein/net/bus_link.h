@@ -18,6 +18,8 @@
 
 #include <asio/io_context.hpp>
 
+#include <asio/steady_timer.hpp>
+
 #include <skein/base/result.h>
 #include <skein/base/time.h>
 #include <skein/cluster/bus/signers.h>
@@ -58,6 +60,10 @@ class BusOwner {
   virtual void on_bus_down(BusKey link) = 0;  // any; not for those closed by `close`
   virtual void on_bus_packet(BusKey link, std::string_view remote_ip, std::string_view local_ip,
                              std::string_view bytes) = 0;
+  // Reports a packet of message_batch.h. `sender` is the node that has last named itself on the link.
+  virtual void on_bus_messages(BusKey link, const NodeId& sender, std::string_view bytes) = 0;
+  // Reports that Bus::has_lagging_peer() has become false.
+  virtual void on_bus_caught_up() = 0;
   virtual void on_bus_trouble(BusKey link, std::string_view peer, BusTrouble trouble) = 0;
   // Of somebody who has connected from the address `peer`.
   virtual void on_bus_handshake_failed(std::string_view peer, std::string_view why) = 0;
@@ -106,6 +112,9 @@ class Bus {
   // the other end has stood still for a moment beyond the second, or half the limit that is set.
   static constexpr std::uint64_t kMaxUnsentMessages = 256ULL * 1024 * 1024;
   static constexpr std::uint64_t kMaxUnsentMessagesToIdle = 32ULL * 1024 * 1024;
+  // A peer lags if more messages than this wait for it, and it has read something within kLagTimeout.
+  static constexpr std::uint64_t kMaxMessageLag = 1024ULL * 1024;
+  static constexpr milliseconds kLagTimeout{200};
   // What all links together hold of unfinished packets: by those nobody has vouched for, and by
   // members as much as two of the largest messages.
   static constexpr std::uint64_t kMaxHeldOfStrangers = 64ULL * 1024 * 1024;
@@ -143,6 +152,9 @@ class Bus {
   // be up; dropped when there is no such link.
   void send(BusKey link, std::shared_ptr<const std::string> bytes, bool urgent);
 
+  // Returns whether publishers should wait, because a peer reads more slowly than they publish.
+  [[nodiscard]] bool has_lagging_peer() const { return !lagging_.empty(); }
+
   struct LinkFigures {
     bool exists = false;
     bool readable = false;  // asked of the event loop, as CLUSTER LINKS shows
@@ -173,6 +185,9 @@ class Bus {
   void accept(Accepted accepted);
   void admit(ByteStream stream);
   void lost(BusKey link);
+  // Returns true if messages have just been written. The link is then told to write a moment later.
+  [[nodiscard]] bool delay_messages(BusKey link);
+  void on_progress(BusKey link, bool is_lagging, MonoTime now);
   void end_strangers(std::size_t beyond);
   void trouble_later(BusKey link, std::string peer, BusTrouble trouble);
   void tls_was_asked(const std::string& place);
@@ -189,6 +204,10 @@ class Bus {
   BusSettings settings_;
   Listeners listeners_;
   std::unordered_map<BusKey, std::shared_ptr<BusLink>> links_;
+  std::unordered_map<BusKey, MonoTime> lagging_;  // Each has the time at which its peer last read.
+  MonoTime messages_written_at_{};
+  std::vector<BusKey> delayed_;  // These links have messages that wait for delay_timer_.
+  asio::steady_timer delay_timer_{loop_};
   std::uint64_t over_limit_ = 0;
   std::uint64_t messages_dropped_ = 0;
   std::uint64_t packets_refused_ = 0;

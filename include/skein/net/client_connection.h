@@ -80,6 +80,8 @@ class ClientConnection {
   void stop_reading();
   // Sends what it can. False when some of it has to wait; ClientHandler::on_writable tells when to go on.
   bool flush(Output& output);
+  // Like `flush` for the first `size` bytes. Returns how many have been sent.
+  std::size_t flush_prefix(Output& output, std::size_t size);
   // Sends pieces that somebody else keeps, once: how many bytes the socket took. Nothing while
   // it is known to take none. Fewer than all: ClientHandler::on_writable tells when to go on.
   std::size_t send(std::span<const std::string_view> pieces);

@@ -8,6 +8,8 @@
 
 namespace skein {
 
+class Session;
+
 class ClusterActions {
  public:
   virtual ~ClusterActions() = default;
@@ -24,7 +26,9 @@ class ClusterActions {
   [[nodiscard]] virtual bool is_saved() const = 0;
 
   // A message of a client here, for those who listen elsewhere: on all members, or on those of this shard.
-  virtual void publish(std::string_view channel, std::string_view message, bool to_shard) = 0;
+  // While another node falls behind with the messages, the publisher's further commands wait.
+  virtual void publish(Session& publisher, std::string_view channel, std::string_view message,
+                       bool to_shard) = 0;
 
   // Those that were too much for a link, or for one turn.
   [[nodiscard]] virtual std::uint64_t messages_dropped() const = 0;

@@ -22,6 +22,7 @@ struct PersistenceFacts {
   std::uint64_t loading_loaded_bytes = 0;
   std::uint64_t loading_rdb_used_memory = 0;
   bool saving = false;  // a child writes a snapshot to disk
+  bool save_awaits_peer = false;
   std::int64_t saving_seconds = -1;
   std::int64_t last_save_unix = 0;
   bool last_background_ok = true;

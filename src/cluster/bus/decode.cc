@@ -8,6 +8,7 @@
 #include <skein/base/checksums.h>
 #include <skein/base/host_text.h>
 #include <skein/base/text.h>
+#include <skein/cluster/bus/message_batch.h>
 #include <skein/cluster/bus/packet.h>
 
 #include "wire_format.h"
@@ -117,6 +118,7 @@ std::optional<PacketFault> check_header(const wire::Header& wire_header, Packet&
   if (!packet.marked || (quorum_flags & wire::kSupportsNodeQuorum) == 0) packet.quorum.reset();
   packet.is_witness = packet.marked && (quorum_flags & wire::kIsWitness) != 0;
   packet.rewrites_aof = packet.marked && (quorum_flags & wire::kRewritesAof) != 0;
+  packet.reads_batches = packet.marked && (quorum_flags & wire::kReadsBatches) != 0;
   packet.forced = (flags & wire::kForceAck) != 0;
   packet.understands_extensions = (flags & wire::kExtensionData) != 0;
   packet.slots = wire::text(wire_header.slots);
@@ -393,10 +395,21 @@ bool has_length_of_type(std::uint64_t type, std::uint64_t length, std::uint64_t 
   return false;
 }
 
+Frame check_batch_frame(std::string_view received, FrameSender sender) {
+  using Kind = Frame::Kind;
+  if (received.size() < sizeof(wire::BatchHead)) return {Kind::kNeedMore, sizeof(wire::BatchHead)};
+  const std::uint64_t length = wire::number(wire::view<wire::BatchHead>(received).total_length);
+  if (length <= sizeof(wire::BatchHead) || length > kMaxPublish) return {Kind::kBroken, 0};
+  if (sender == FrameSender::kStranger)
+    return {length > kMaxStrangersPacket ? Kind::kTooLarge : Kind::kSkip, length};
+  return {received.size() < length ? Kind::kNeedMore : Kind::kComplete, length};
+}
+
 }  // namespace
 
 Frame judge_frame(std::string_view received, FrameSender sender) {
   using Kind = Frame::Kind;
+  if (is_message_batch(received)) return check_batch_frame(received, sender);
   const auto head = received.substr(0, wire::kSignature.size());
   if (head != wire::kSignature.substr(0, head.size())) return {Kind::kBroken, 0};
   if (received.size() < kFrameHead) return {Kind::kNeedMore, kFrameHead};

@@ -63,7 +63,7 @@ std::string begin_packet(const PacketHeader& from, std::size_t body_bytes) {
   header.message_flags[0] = static_cast<char>(flags);
   header.message_flags[2] = static_cast<char>(
       (from.quorum ? wire::kSupportsNodeQuorum : 0) | (from.is_witness ? wire::kIsWitness : 0) |
-      (from.rewrites_aof ? wire::kRewritesAof : 0) |
+      (from.rewrites_aof ? wire::kRewritesAof : 0) | (from.reads_batches ? wire::kReadsBatches : 0) |
       (from.quorum == ClusterQuorum::kNodes ? wire::kWantsNodeQuorum : 0));
   header.own_flags[0] = static_cast<char>(
       (from.hears_key_events ? wire::kHearsKeyEvents : 0) | (from.disk_fails ? wire::kDiskFails : 0) |

@@ -5,6 +5,7 @@
 #include <skein/base/assert.h>
 #include <skein/base/checksums.h>
 #include <skein/base/secrets.h>
+#include <skein/cluster/bus/message_batch.h>
 #include <skein/cluster/bus/packet.h>
 
 #include "wire_format.h"
@@ -118,6 +119,7 @@ std::string LinkGuard::seal(const Bytes& packet, bool is_urgent, const BusSecret
     ++unsigned_sent_;
     return offer(*packet);
   }
+  if (is_message_batch(*packet)) return seal_batch(*packet, secrets);
   std::string header = packet->substr(0, kHeaderBytes);
   wire::Seal& seal = header_in(header).seal;
   const SecretInfo& own = secrets.info();
@@ -129,11 +131,41 @@ std::string LinkGuard::seal(const Bytes& packet, bool is_urgent, const BusSecret
   return header;
 }
 
+std::string LinkGuard::seal_batch(std::string_view packet, const BusSecrets& secrets) {
+  wire::BatchHead head = wire::view<wire::BatchHead>(packet);
+  head.kind[0] = static_cast<char>(head.kind[0] | wire::kBatchIsSigned);
+  const std::string_view front(reinterpret_cast<const char*>(&head), sizeof head);
+  const Hmac::Sum sum = tag_of(secrets.keys_.front(), true, signed_sent_++,
+                               front.substr(0, offsetof(wire::BatchHead, proof)), packet.substr(sizeof head));
+  std::copy_n(sum.begin(), head.proof.size(), head.proof.begin());
+  return std::string(front);
+}
+
+// A batch does not say which secret has signed it, so each one is tried.
+GuardVerdict LinkGuard::check_batch(std::span<char> packet, bool must_be_signed, const BusSecrets& secrets) {
+  const std::string_view bytes(packet.data(), packet.size());
+  auto& head = *reinterpret_cast<wire::BatchHead*>(packet.data());
+  if (!peer_signs() || (head.kind[0] & wire::kBatchIsSigned) == 0)
+    return is_proven_ ? GuardVerdict::kUnsigned : check_unsigned(bytes, must_be_signed, secrets);
+  const bool is_valid = std::ranges::any_of(secrets.keys_, [&](const Hmac& key) {
+    const Hmac::Sum sum =
+        tag_of(key, false, signed_received_, bytes.substr(0, offsetof(wire::BatchHead, proof)),
+               bytes.substr(sizeof head));
+    return is_same_secret({sum.data(), head.proof.size()}, wire::text(head.proof));
+  });
+  ++signed_received_;
+  head.kind[0] = static_cast<char>(head.kind[0] & ~wire::kBatchIsSigned);
+  wire::set_number(head.proof, wire::batch_checksum(bytes));
+  if (!is_valid) return must_be_signed ? GuardVerdict::kWrongSecret : GuardVerdict::kUnverified;
+  // Only a packet with a full header proves the link, because it tells which secrets the peer has.
+  return is_proven_ ? GuardVerdict::kSigned : GuardVerdict::kUnverified;
+}
+
 // Returns a copy of the packet with a flag that tells a Skein peer that this node supports challenges, or an
 // empty string if no offer is due. A peer without a secret ignores the flag.
 std::string LinkGuard::offer(const std::string& packet) {
   const bool is_due = peer_is_skein_.value_or(false) && !has_offered_ && challenge_ == Challenge::kNone;
-  if (!is_due || packet.size() > kMaxOfferBytes || !is_marked(packet)) return {};
+  if (!is_due || packet.size() > kMaxOfferBytes || is_message_batch(packet) || !is_marked(packet)) return {};
   has_offered_ = true;
   std::string copy = packet;
   wire::Header& header = header_in(copy);
@@ -158,6 +190,7 @@ LinkGuard::Bytes LinkGuard::closing_proof() const {
 GuardVerdict LinkGuard::on_packet(std::span<char> packet, bool must_be_signed, const BusSecrets& secrets) {
   const std::string_view bytes(packet.data(), packet.size());
   must_be_signed = must_be_signed || is_proven_ || secrets.info().is_required;
+  if (is_message_batch(bytes)) return check_batch(packet, must_be_signed, secrets);
   wire::Seal& seal = header_in(packet).seal;
   // Ignore the signature fields unless the peer has sent a challenge, because other servers may one day use
   // those header bytes for something else.
@@ -190,6 +223,7 @@ GuardVerdict LinkGuard::check_unsigned(std::string_view packet, bool must_be_sig
   if (is_dropping_) return GuardVerdict::kDropped;
   if (must_be_signed) return GuardVerdict::kUnsigned;
   ++taken_;
+  if (is_message_batch(packet)) return GuardVerdict::kUnverified;
   peer_is_skein_ = is_marked(packet);
   if (!*peer_is_skein_) kept_urgent_ = kept_messages_ = {};
   const bool offers = (wire::number(wire::view<wire::Header>(packet).own_flags) & wire::kOffersToSign) != 0;

@@ -10,6 +10,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include <skein/base/checksums.h>
+
 namespace skein::wire {
 
 template <std::size_t N>
@@ -77,6 +79,7 @@ inline constexpr std::uint8_t kSupportsNodeQuorum = 0x80;
 inline constexpr std::uint8_t kWantsNodeQuorum = 0x40;
 inline constexpr std::uint8_t kIsWitness = 0x20;
 inline constexpr std::uint8_t kRewritesAof = 0x10;
+inline constexpr std::uint8_t kReadsBatches = 0x08;
 
 struct Discovery {
   Bytes<2> port;
@@ -214,6 +217,24 @@ struct PublishHead {
   Bytes<4> message_length;
 };
 static_assert(sizeof(PublishHead) == 8);
+
+// It is followed by each message's channel and text, each after its length in LEB128 (message_batch.h).
+struct BatchHead {
+  Bytes<1> kind;
+  Bytes<4> total_length;
+  // A signed batch has its tag here while it is on the link. Otherwise this is batch_checksum().
+  Bytes<16> proof;
+};
+static_assert(sizeof(BatchHead) == 21);
+
+// No other packet, challenge or TLS record starts with a byte that has these bits.
+inline constexpr std::uint8_t kBatchMark = 0xb0;
+inline constexpr std::uint8_t kBatchIsSigned = 1;
+inline constexpr std::uint8_t kBatchIsSharded = 2;
+
+inline std::uint32_t batch_checksum(std::string_view packet) {
+  return crc32c(crc32c(0, packet.substr(0, offsetof(BatchHead, proof))), packet.substr(sizeof(BatchHead)));
+}
 
 struct ModuleHead {
   Bytes<8> module;

@@ -8,6 +8,10 @@ void ClusterPubSub::publish(std::string_view channel, std::string_view message, 
   member_->messages.publish({channel, message}, audience);
 }
 
+bool ClusterPubSub::accept(LinkId link, const NodeId& sender, const BatchReader& batch, MonoTime now) {
+  return member_->messages.accept(link, sender, batch, now);
+}
+
 void ClusterPubSub::set_hears_key_events(bool on) { member_->heartbeats.set_hears_key_events(on); }
 
 bool ClusterPubSub::has_key_event_subscribers() const {

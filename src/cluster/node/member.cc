@@ -188,8 +188,8 @@ void Member::on_data(DataStatus facts, Now now) {
 }
 
 Effects Member::take_effects() {
+  messages.before_take();
   Effects effects = outbox_.take();
-  messages.on_taken();
   following.on_taken(effects);
   return effects;
 }

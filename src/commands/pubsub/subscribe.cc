@@ -97,7 +97,7 @@ void ssubscribe(Call& call) {
 void forward_message(Call& call, bool to_shard) {
   ClusterActions* const cluster = services_of(call).cluster_actions;
   if (cluster != nullptr && !call.node.settings.has_group_name()) {
-    cluster->publish(call.arg(1), call.arg(2), to_shard);
+    cluster->publish(call.session, call.arg(1), call.arg(2), to_shard);
     call.propagate_nothing();
   } else {
     call.tell_replicas();

@@ -67,6 +67,7 @@ void write_append_only(const PersistenceFacts& children, const AofStatus& facts,
   to.field("aof_delayed_fsync", facts.delayed, counter("redis_aof_delayed_fsync"));
   to.field("aof_slow_syncs", facts.slow_syncs, counter("skein_aof_slow_syncs_total"));
   if (facts.rewrite_awaits_peer) to.field("aof_rewrite_awaits_peer", true);
+  if (children.save_awaits_peer) to.field("rdb_save_awaits_peer", true);
 }
 
 void write_event_loop(const InfoSource& from, InfoText& to) {

@@ -142,8 +142,10 @@ class ScriptCallExecutor final : public ScriptCalls {
     std::optional<Slot> slot;
     if (command.single_key) slot = slot_of_key(words[command.first_key]);
     if (!slot || facts.served_slots[slot->value] == 0) {
-      if (const auto refusal = facts.router->refuse(command, words, call_.session))
+      if (const auto refusal = facts.router->refuse(command, words, call_.session)) {
+        nested_.on_redirected();
         return reword_routing(*refusal);
+      }
     }
     if (!keeps_to_one_slot()) return {};
     if (std::vector<FoundKey> keys; !slot && find_keys(command, words, keys) && !keys.empty())

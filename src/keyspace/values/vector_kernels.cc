@@ -262,6 +262,24 @@ struct Width32 {
   return count_ones<Width32, add_ones_avx2>(bytes);
 }
 
+[[gnu::target("avx512f,avx512vpopcntdq")]] std::uint64_t count_ones_avx512(std::string_view bytes) {
+  using Words = std::uint64_t __attribute__((vector_size(64)));
+  constexpr std::size_t kStep = 4 * sizeof(Words);
+  // A load that crosses a cache line counts twice.
+  const std::size_t head =
+      std::min(bytes.size(), -reinterpret_cast<std::uintptr_t>(bytes.data()) % sizeof(Words));
+  std::uint64_t total = count_ones_avx2(bytes.substr(0, head));
+  Words sums{};
+  for (bytes.remove_prefix(head); bytes.size() >= kStep; bytes.remove_prefix(kStep)) {
+    for (std::size_t at = 0; at < kStep; at += sizeof sums) {
+      __builtin_prefetch(bytes.data() + at + kAhead);
+      sums += reinterpret_cast<Words>(_mm512_popcnt_epi64(_mm512_load_si512(bytes.data() + at)));
+    }
+  }
+  for (std::size_t lane = 0; lane < sizeof sums / sizeof total; ++lane) total += sums[lane];
+  return total + count_ones_avx2(bytes);
+}
+
 [[gnu::target("avx2")]] std::size_t count_leading_avx2(std::string_view bytes, std::uint8_t byte) {
   return count_leading<Width32>(bytes, byte);
 }
@@ -351,6 +369,8 @@ constexpr VectorKernels kVersions[] = {
 #if defined(__x86_64__)
     {"avx2", count_ones_avx2, count_leading_avx2, combine_avx2, merge_avx2, pack_avx2, count_registers_avx2,
      skip_opcodes_avx2},
+    {"avx512", count_ones_avx512, count_leading_avx2, combine_avx2, merge_avx2, pack_avx2,
+     count_registers_avx2, skip_opcodes_avx2},
 #elif defined(__aarch64__)
     {"neon", count_ones<Width16, add_ones_neon>, count_leading<Width16>, combine<Width16>, merge_neon,
      pack_neon, count_registers<Width16>, skip_opcodes<Width16>},
@@ -366,6 +386,7 @@ namespace skein {
 std::span<const VectorKernels> supported_vector_kernels() {
 #if defined(__x86_64__)
   if (!__builtin_cpu_supports("avx2")) return std::span(kernels::kVersions).first(1);
+  if (!__builtin_cpu_supports("avx512vpopcntdq")) return std::span(kernels::kVersions).first(2);
 #endif
   return kernels::kVersions;
 }

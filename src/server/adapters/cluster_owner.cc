@@ -111,7 +111,8 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
     facts.has_outdated_file = node_->sync_file.has_outdated_data();
     facts.is_replicating = node_->replication.follows_primary();
     facts.save_fails = node_->cluster != nullptr && !node_->cluster->save_error().empty();
-    facts.rewrites_aof = node_->snapshots.is_rewriting();
+    facts.rewrites_aof =
+        node_->snapshots.is_rewriting() || (node_->config->appendonly && node_->snapshots.is_saving());
     facts.accept_fails = node_->acceptor.is_failing();
     facts.is_busy = !node_->facts.busy_refusal.empty();
     if (const RunningScript* script = node_->long_call.work())
@@ -177,9 +178,14 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
         });
   }
 
-  void on_published(const MessageHeard& message) override {
-    message.to_shard ? node_->channels.publish_to_shard(message.channel, message.text)
-                     : node_->channels.publish(message.channel, message.text);
+  void pause_publisher(Session& publisher) override {
+    if (auto* const client = dynamic_cast<Client*>(publisher.peer()))
+      node_->turns.gate().held().hold(Commit::kRelayed, client, {}, node_->facts.now.mono);
+  }
+  void resume_publishers() override { node_->turns.gate().release(Commit::kRelayed); }
+
+  void on_published(std::string_view channel, std::string_view text, bool to_shard) override {
+    to_shard ? node_->channels.publish_to_shard(channel, text) : node_->channels.publish(channel, text);
   }
 
   [[nodiscard]] bool hears_key_events() const override { return node_->channels.has_key_event_subscribers(); }

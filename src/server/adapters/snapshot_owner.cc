@@ -35,6 +35,8 @@ class SnapshotAdapter final : public Adapter<Snapshots::Owner> {
 
   void on_sync_file_written() override { node_->sync_file.watch(node_->keyspace.context().unsaved.count()); }
 
+  [[nodiscard]] ShardPeers shard_peers() const override { return node_->replication.shard_peers(); }
+
   void close_later(Descriptor file) override {
     if (file.is_open()) node_->jobs.submit([descriptor = file.release()] { ::close(descriptor); });
   }

@@ -3,10 +3,11 @@
 #pragma once
 
 #include <algorithm>
+#include <condition_variable>
 #include <cstdint>
 #include <functional>
-#include <future>
 #include <memory>
+#include <mutex>
 #include <string_view>
 #include <vector>
 
@@ -54,12 +55,16 @@ struct AofJob {
     if (written && syncs) synced = file->sync(writes ? file->size() : size);
     sync_took = time_since(since);
     if (make && synced) made = make();
-    finished_.set_value();
+    // Unlike a promise, this makes no system call if nothing waits.
+    const std::lock_guard lock(mutex_);
+    is_finished_ = true;
+    finished_.notify_all();
   }
   // Waits for the job and returns whether it has finished. The timeout counts from the job's creation.
   [[nodiscard]] bool wait(nanoseconds timeout) const {
     const auto left = std::max(nanoseconds{0}, nanoseconds(begun + timeout - read_boot_clock()));
-    return is_finished_.wait_for(left) == std::future_status::ready;
+    std::unique_lock lock(mutex_);
+    return finished_.wait_for(lock, left, [this] { return is_finished_; });
   }
 
  private:
@@ -67,8 +72,9 @@ struct AofJob {
     return std::chrono::duration_cast<microseconds>(read_boot_clock() - when);
   }
 
-  std::promise<void> finished_;
-  std::future<void> is_finished_ = finished_.get_future();
+  mutable std::mutex mutex_;
+  mutable std::condition_variable finished_;
+  bool is_finished_ = false;
 };
 
 }  // namespace skein

@@ -31,6 +31,8 @@ bool ClientOutputs::flush(Client& client) {
     return false;
   }
   if (client.holds.is_held()) [[unlikely]] {
+    if (const std::size_t sendable = client.holds.sendable(); sendable != 0)
+      client.holds.on_sent(client.connection.flush_prefix(output, sendable));
     throttle(client);
     return client.life != Client::Life::kClosed;
   }

@@ -36,7 +36,7 @@ ClientTurns::ClientTurns(Parts parts)
       clients_(
           net_, parts_.sessions, parts_.watch, [this](Session& session) { forget(Client::of(session)); },
           [this](Client& client) { expect_push(client); }),
-      gate_(clients_, parts_.keyspace, parts_.facts, parts_.turn),
+      gate_(clients_, parts_.keyspace, parts_.calls, parts_.facts, parts_.turn),
       outputs_(clients_, parts_.settings, parts_.facts, parts_.log),
       memory_(clients_, parts_.log),
       time_(parts_.turn, parts_.dispatcher),
@@ -78,7 +78,7 @@ void ClientTurns::serve(std::span<ClientConnection* const> ready) {
   parts_.sessions.totals().begin_turn();
   for (ClientConnection* connection : ready) {
     Client& client = Client::of(*connection);
-    client.turn = {};
+    client.turn = {.is_open = true};
     clients_.touch(client);
     client.session.last_active = parts_.facts.now.mono;
   }
@@ -231,7 +231,7 @@ void ClientTurns::cut_for_input(Client& client) {
 // Such a client's requests are carried out all the same, as by a server that stands still meanwhile.
 bool ClientTurns::waits_for_node(const Client& client) {
   const SuspendedCall* const call = client.session.suspended.get();
-  return client.holds.is_blocked() ||
+  return client.holds.is_unconfirmed() ||
          (call != nullptr &&
           (call->reason == SuspendReason::kNoLease || call->reason == SuspendReason::kReadLease ||
            call->reason == SuspendReason::kKeysInFlight || call->reason == SuspendReason::kSlotHandover ||
@@ -294,7 +294,7 @@ std::size_t ClientTurns::close_clients(bool (*is_selected)(const Session&)) {
   std::size_t closed = 0;
   clients_.each([&](Client& client) {
     if (client.session.closing || !is_selected(client.session)) return;
-    client.holds.is_blocked() ? gate_.drop(client) : clients_.close(client, true);
+    client.holds.is_unconfirmed() ? gate_.drop(client) : clients_.close(client, true);
     ++closed;
   });
   return closed;
@@ -303,7 +303,7 @@ std::size_t ClientTurns::close_clients(bool (*is_selected)(const Session&)) {
 void ClientTurns::close_all() {
   if (io_threads_ != nullptr) io_threads_->begin_shutdown();
   clients_.each([this](Client& client) {
-    if (client.session.is_replica() || !client.holds.is_blocked()) {
+    if (client.session.is_replica() || !client.holds.is_unconfirmed()) {
       // The event loop will not run again, so replies cannot wait for a replica or another lease check.
       gate_.held().forget(&client);
       outputs_.flush(client);

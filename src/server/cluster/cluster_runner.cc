@@ -114,6 +114,7 @@ void ClusterRunner::stop() {
   lookups_.clear();
   probes_.clear();
   bus_.stop();
+  if (bus_.has_lagging_peer()) owner_.resume_publishers();
   if (save_ != nullptr) (void)save_at_once();
 }
 
@@ -274,7 +275,9 @@ Result<void> ClusterRunner::note_state() {
 }
 
 // Leaves at the end of the turn, with all others.
-void ClusterRunner::publish(std::string_view channel, std::string_view message, bool to_shard) {
+void ClusterRunner::publish(Session& publisher, std::string_view channel, std::string_view message,
+                            bool to_shard) {
+  if (bus_.has_lagging_peer()) owner_.pause_publisher(publisher);
   node_->pubsub.publish(channel, message, to_shard ? Audience::kShard : Audience::kEverybody);
 }
 
@@ -310,6 +313,19 @@ void ClusterRunner::on_bus_packet(BusKey link, std::string_view remote_ip, std::
   const auto [is_signed, is_tls] = bus_.protection_of(link);
   node_->on_packet({link_of(link), remote_ip, local_ip, is_signed, is_tls}, bytes, now);
   carry_out_effects(false);
+}
+
+void ClusterRunner::on_bus_messages(BusKey link, const NodeId& sender, std::string_view bytes) {
+  auto batch = BatchReader::open(bytes);
+  if (batch && static_cast<std::int64_t>(batch->type()) == ignored_type_) return;
+  if (!batch) {
+    return owner_.log_outsider("malformed Pub/Sub packets", EventLevel::kWarning,
+                               fmt::format("Dropped a malformed packet with Pub/Sub messages from node {}",
+                                           sender.view()));
+  }
+  if (!node_->pubsub.accept(link_of(link), sender, *batch, read_boot_clock())) return;
+  while (const auto message = batch->next())
+    owner_.on_published(message->channel, message->message, batch->type() == MessageType::kPublishShard);
 }
 
 void ClusterRunner::on_bus_handshake_failed(std::string_view peer, std::string_view why) {
@@ -458,7 +474,9 @@ void ClusterRunner::carry_out(const WakeAt& effect) {
   });
 }
 
-void ClusterRunner::carry_out(const MessageHeard& effect) { owner_.on_published(effect); }
+void ClusterRunner::carry_out(const MessageHeard& effect) {
+  owner_.on_published(effect.channel, effect.text, effect.to_shard);
+}
 
 void ClusterRunner::carry_out(const StateChanged&) { changed_ = true; }
 void ClusterRunner::carry_out(const LogEvent& effect) {

@@ -329,11 +329,28 @@ void Snapshots::kill_child() {
   asio::post(loop_, [job = std::make_shared<Job>(std::move(job))] { tell(*job, Error("killed")); });
 }
 
+// Without an AOF, a later save would lose more writes in a crash. After a failed save, writes may be refused.
+bool Snapshots::is_own_turn(const SavePoint& due, MonoTime now) {
+  if (!config_->appendonly || !last_ok_) return true;
+  const seconds longest = std::min<seconds>(due.within, append_only::RewriteTurns::kLongestWait);
+  const bool was_waiting = turns_.awaits_peer();
+  if (turns_.may_start(owner_.shard_peers(), 0, now, longest)) return true;
+  if (!was_waiting && turns_.awaits_peer()) {
+    log_.notice(
+        fmt::format("Delaying the automatic save for at most {} s, because another node of this shard is "
+                    "rewriting or saving. BGSAVE starts it at once",
+                    longest.count()));
+  }
+  return false;
+}
+
 void Snapshots::on_cron(MonoTime now) {
   if (job_ && (scheduled_ || due_point(now) != nullptr)) end_stalled_child();
+  const SavePoint* const due = job_ || loading_.is_loading() ? nullptr : due_point(now);
+  if (due == nullptr) turns_.reset();
   if (job_ || loading_.is_loading()) return;
   if (!last_ok_ && now - last_try_ <= kRetryDelay) return;
-  if (const SavePoint* due = due_point(now)) {
+  if (due != nullptr && is_own_turn(*due, now)) {
     log_.notice(fmt::format("{} changes in {} seconds. Saving...", due->changes, due->within.count()));
     (void)save_in_background();
   } else if (scheduled_) {
@@ -402,6 +419,7 @@ PersistenceFacts Snapshots::persistence_facts() {
   facts.last_background_ok = last_ok_;
   facts.last_background_seconds = last_seconds_;
   facts.saves = saves_;
+  facts.save_awaits_peer = turns_.awaits_peer();
   facts.last_cow = last_cow_;
   facts.last_fork_micros = fork_micros_;
   facts.forks = forks_;

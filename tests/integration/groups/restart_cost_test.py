@@ -3,6 +3,7 @@
 
 import os
 import sys
+import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -156,6 +157,27 @@ class Costs(unittest.TestCase):
         for server in waiting:
             self.assertEqual(server.log().count("Delaying the automatic AOF rewrite"), 1)
             self.assertNotIn("aof_rewrite_awaits_peer", server.info())
+
+    def test_automatic_saves_beside_an_aof_take_turns(self):
+        group = self.start()
+        overwrite(group.primary, 2)
+        wait_until(lambda: all(time.time() - server.ask("LASTSAVE") > 9 for server in group.servers), 30, "the save point's period")
+        for server in sorted(group.servers, key=lambda each: each.ask("CLUSTER", "MYID")):
+            server.ask("CONFIG", "SET", "rdb-key-save-delay", 1_500_000, "save", "8 1")
+        waiting, savers = set(), set()
+
+        def have_all_started():
+            infos = {server: server.info() for server in group.servers}
+            waiting.update(server for server, info in infos.items() if "rdb_save_awaits_peer" in info)
+            saving = [server for server, info in infos.items() if info["rdb_bgsave_in_progress"] == "1"]
+            savers.update(saving)
+            # A save may have ended between two INFO calls, so the first one is checked again.
+            self.assertLessEqual(sum(server.info()["rdb_bgsave_in_progress"] == "1" for server in reversed(saving)), 1)
+            return len(savers) == 3
+
+        wait_until(have_all_started, 30, "a save on each node")
+        self.assertEqual(len(waiting), 2)
+        self.assertTrue(all("Delaying the automatic save for at most 8 s" in server.log() for server in waiting))
 
     def test_a_replica_that_cannot_follow_its_new_primary_says_so_and_resumes(self):
         group = self.start(data=5, cluster_node_timeout=2000)

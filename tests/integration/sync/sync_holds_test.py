@@ -4,6 +4,7 @@
 import contextlib
 import os
 import sys
+import threading
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -102,6 +103,40 @@ class Holds(SyncTest):
             self.hold("PING", "SET a 1", "GET other", "INCR a", gets=b"+PONG\r\n" + OK + NIL + b":2\r\n")
             self.hold(*["INCR b"] * 3000, gets=b"".join(b":%d\r\n" % n for n in range(1, 3001)))
             self.hold("MULTI", "INCR c", "EXEC", gets=OK + b"+QUEUED\r\n*1\r\n" + ONE)
+
+    def test_a_connection_executes_while_its_replies_are_held(self):
+        with self.replica_stopped():
+            client = self.hold("INCR key", gets=b"")
+            for number in range(2, 6):
+                client.send(request_bytes("INCR", "key"))
+                wait_info(self.primary, sync_held_bytes=4 * number)
+            self.held[client] = b":1\r\n:2\r\n:3\r\n:4\r\n:5\r\n"
+
+    def test_only_the_committed_replies_of_a_connection_are_sent(self):
+        self.primary.ask("SET", "other", LARGE)
+        self.replica.ask("CLIENT", "PAUSE", 600_000, "WRITE")
+        client = self.hold("INCR key", "GET other", gets=b"")
+        written = self.primary.info()["master_repl_offset"]
+        # The primary gets the acknowledgement of the first write together with the second write.
+        pause(self.primary)
+        self.replica.ask("CLIENT", "UNPAUSE")
+        wait_until(lambda: int(self.replica.info()["slave_repl_offset"]) >= int(written), 15, "the first write")
+        with self.replica_stopped():
+            client.send(request_bytes("INCR", "key"))
+            resume(self.primary)
+            self.assertTrue(ONE + bulk(LARGE) == client.read_exactly(len(ONE + bulk(LARGE))))
+            self.held[client] = b":2\r\n"
+
+    def test_a_connection_stays_at_most_8_mb_ahead(self):
+        with self.replica_stopped():
+            client = self.hold("SET key 1", gets=b"")
+            sender = threading.Thread(target=client.send, args=(request_bytes("SET", "key", LARGE) * 40,))
+            sender.start()
+            wait_until(lambda: int(self.primary.info()["sync_commit_lag_bytes"]) > 8 * len(LARGE), 15, "the limit")
+            for _ in range(200):
+                self.assertLess(int(self.primary.info()["sync_commit_lag_bytes"]), 11 * len(LARGE))
+            self.held[client] = OK * 41
+        sender.join()
 
     def test_clients_that_are_closing(self):
         with self.replica_stopped():
@@ -252,6 +287,22 @@ class Holds(SyncTest):
         with self.replica_stopped():
             self.hold("SET key 1", gets=OK)
             self.assertEqual(LARGE, self.primary.ask("GET", "other"))
+
+    def test_scripts_wait_only_for_what_they_have_seen(self):
+        self.run_all("SET {key}other 7")
+        with self.replica_stopped():
+            self.hold("SET key 1", gets=OK)
+            read = "return redis.call('GET', ARGV[1])"
+            self.assertEqual(b"7", self.primary.ask("EVAL", read, 0, "{key}other"))
+            self.assertEqual(b"7", self.primary.ask("EVAL_RO", "return redis.call('GET', KEYS[1])", 1, "{key}other"))
+            self.hold(("EVAL", read, 0, "key"), gets=bulk(b"1"))
+            self.hold(("EVAL", "return redis.call('DBSIZE')", 0), gets=b":2\r\n")
+            self.hold(("EVAL", "return redis.call('SETNX', 'key', 2)", 0), gets=ZERO)
+            self.hold(("EVAL", "return redis.call('LLEN', 'key')", 0), gets=b"-WRONGTYPE")
+            self.hold(("EVAL", "return redis.pcall('LLEN', 'key').err and 1", 0), gets=ONE)
+            self.hold(("EVAL", "error(redis.call('GET', 'key'))", 0), gets=b"-ERR")
+            self.hold("MULTI", ("EVAL", read, 0, "key"), "EXEC", gets=OK + b"+QUEUED\r\n*1\r\n" + bulk(b"1"))
+            self.assertEqual(b"7", self.primary.ask("EVAL", read, 0, "{key}other"))
 
     def test_reads_of_other_streams_are_answered(self):
         self.run_all("XADD other 1-1 f v")

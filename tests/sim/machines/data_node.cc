@@ -51,7 +51,7 @@ void DataNode::end() {
   primary_link_ = {};
   writers_paused_until_ = {};
   waiting_.clear();
-  held_ = {};
+  forget_replies();
   flights_.clear();
   commit_.emplace(*this);
   uncommitted_ = {};
@@ -163,13 +163,37 @@ bool DataNode::hold_uncommitted(const std::shared_ptr<Reply>& reply) {
            uncommitted_.has(hash_of_key(request.slot, request.key));
   };
   if (!progress.must_hold(request.is_read ? ReplOffset{} : data_.offset(), shows_change)) return false;
-  held_.hold(Commit::kInSyncSet, reply, progress.end, host_.now().mono);
+  pipelined_.push_back(reply);
+  held_.hold_part(Commit::kInSyncSet, connection_, progress.end, host_.now().mono);
+  connection_->holds.on_checked(pipelined_.size());
   update_commit();
   return true;
 }
 
 void DataNode::release(Commit commit, ReplOffset committed) {
-  for (const auto& hold : held_.release(commit, committed)) acknowledge(hold.client);
+  const auto released = held_.release(commit, committed);
+  if (commit != Commit::kInSyncSet) {
+    for (const auto& hold : released) acknowledge(hold.client);
+  } else if (!released.empty()) {
+    // Each reply has its own lease check.
+    held_.check_lease(connection_, [] { return true; });
+    HoldState& holds = connection_->holds;
+    holds.on_checked(pipelined_.size());
+    const std::size_t count = holds.is_held() ? holds.sendable() : pipelined_.size();
+    if (holds.is_held()) holds.on_sent(count);
+    const std::vector sent(pipelined_.begin(), pipelined_.begin() + static_cast<std::ptrdiff_t>(count));
+    pipelined_.erase(pipelined_.begin(), pipelined_.begin() + std::ssize(sent));
+    for (const auto& reply : sent) {
+      reply->holds.require_lease();
+      acknowledge(reply);
+    }
+  }
+}
+
+void DataNode::forget_replies() {
+  held_ = {};
+  connection_->holds = {};
+  pipelined_.clear();
 }
 
 void DataNode::update_commit() {

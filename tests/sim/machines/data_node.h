@@ -132,11 +132,14 @@ class DataNode final : public Peer, public SlotKeys, private ReplicationNode::Ow
     void release(ReplOffset committed) override { node_.release(Commit::kInSyncSet, committed); }
     void drop_all() override { drop_overdue(MonoTime::max()); }
     void drop_overdue(MonoTime since) override {
-      static_cast<void>(node_.held_.expire(Commit::kInSyncSet, since));
+      if (node_.held_.expire(Commit::kInSyncSet, since).empty()) return;
+      node_.held_.forget(node_.connection_);
+      node_.pipelined_.clear();
     }
 
     DataNode& node_;
   };
+  void forget_replies();
   // The first byte of each packet on the client port.
   enum class MessageKind : std::uint8_t {
     kReplication,
@@ -211,6 +214,9 @@ class DataNode final : public Peer, public SlotKeys, private ReplicationNode::Ow
   MonoTime writers_paused_until_{};
   std::list<WriteRequest> waiting_;
   HeldReplies<std::shared_ptr<Reply>> held_;
+  // All replies that wait for the in-sync set share one connection, in whose output each takes one byte.
+  std::shared_ptr<Reply> connection_ = std::make_shared<Reply>();
+  std::deque<std::shared_ptr<Reply>> pipelined_;
   std::list<Flight> flights_;
   // For synchronous replication.
   std::vector<ReplicaAck> acks_;

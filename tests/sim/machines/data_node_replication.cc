@@ -64,7 +64,7 @@ bool DataNode::is_ahead_of(const DataPosition& place) const {
 }
 
 void DataNode::replicate_from(const ReplicateFrom& source) {
-  held_ = {};
+  forget_replies();
   end_flights([](const Flight&) { return true; });
   replication_->follow({source.ip, source.port, source.primary, source.token});
 }

@@ -450,6 +450,8 @@ void Host::packet(const Arrival& arrival) {
 void Host::receive(const Arrival& arrival) {
   // It was in the kernel's hands when the member closed the link.
   if (!arrival.link.is_inbound() && !targets_.contains(arrival.link)) return;
+  // A batch of Pub/Sub messages has no effect on the protocols.
+  if (is_message_batch(*arrival.bytes)) return;
   world_.witness.before_packet(*this, arrival);
   give_data_facts();
   const bool is_signed = settings_store_ && settings_store_->is_bus_signed;

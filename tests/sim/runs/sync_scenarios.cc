@@ -19,6 +19,17 @@ void lagging_member_is_promoted(SyncStage& stage) {
   stage.await_write(stage.replica, 10s);
 }
 
+// A connection has two writes outstanding, and the replica gets only the first.
+void pipeline_is_partly_committed(SyncStage& stage) {
+  stage.primary.take_request({});
+  stage.sim.run_until([&] { return stage.replica.data().offset() == stage.primary.data().offset(); }, 1s,
+                      1us);
+  stage.sim.network().cut(stage.primary.data().machine(), stage.replica.data().machine());
+  stage.write(stage.primary);
+  stage.primary.lose_power();
+  stage.await_write(stage.replica, 10s);
+}
+
 // A key moves to a primary whose replica is cut off from its stream, and that replica is then promoted.
 void moved_key_is_not_replicated(SyncStage& stage) {
   Host& target = stage.host(1);
@@ -258,6 +269,7 @@ std::optional<std::string> SyncScenario::run(std::uint64_t seed) const {
 std::span<const SyncScenario> sync_scenarios() {
   static const SyncScenario kScenarios[] = {
       {"lagging_member_is_promoted", {}, lagging_member_is_promoted},
+      {"pipeline_is_partly_committed", {}, pipeline_is_partly_committed},
       {"moved_key_is_not_replicated", {}, moved_key_is_not_replicated},
       {"inherited_write_is_read", {.replicas_each = 2}, inherited_write_is_read},
       {"uncommitted_write_is_read", {.min_sync_replicas = 1}, uncommitted_write_is_read},

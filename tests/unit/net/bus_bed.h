@@ -75,6 +75,10 @@ class Recorder : public BusOwner {
     remote_ip = remote;
     if (on_packet) on_packet(link);
   }
+  void on_bus_messages(BusKey link, const NodeId& /*sender*/, std::string_view bytes) override {
+    on_bus_packet(link, {}, {}, bytes);
+  }
+  void on_bus_caught_up() override {}
   void on_bus_trouble(BusKey link, std::string_view /*peer*/, BusTrouble trouble) override {
     happened.push_back("trouble " + std::to_string(link));
     troubles.push_back(trouble);

@@ -33,14 +33,14 @@ class HeldRepliesTest : public testing::Test {
 TEST_F(HeldRepliesTest, AWriteIsHeldUntilTheLeaseIsChecked) {
   a_.holds.require_lease();
   EXPECT_TRUE(a_.holds.is_held());
-  EXPECT_FALSE(a_.holds.is_blocked() || a_.holds.is_waiting());
+  EXPECT_FALSE(a_.holds.is_unconfirmed() || a_.holds.is_waiting());
   EXPECT_TRUE(may_send(a_, true));
 }
 
 TEST_F(HeldRepliesTest, AnExpiredLeaseBlocksOnlyWriters) {
   a_.holds.require_lease();
   EXPECT_FALSE(may_send(a_, false));
-  EXPECT_TRUE(a_.holds.is_blocked());
+  EXPECT_TRUE(a_.holds.is_unconfirmed());
   EXPECT_TRUE(may_send(b_, false));
   EXPECT_EQ(names(held_.release(Commit::kLease, kAllOffsets)), "a");
   EXPECT_TRUE(may_send(a_, true));
@@ -55,6 +55,53 @@ TEST_F(HeldRepliesTest, ACommitReleasesTheHoldsUpToItsOffset) {
   EXPECT_FALSE(may_send(b_, true));
 }
 
+TEST_F(HeldRepliesTest, OnlyTheCommittedPartsOfAnOutputCanBeSent) {
+  for (const int part : {1, 2, 3}) {
+    held_.hold_part(Commit::kInSyncSet, &a_, {10L * part}, at(part));
+    a_.holds.on_checked(100UL * static_cast<unsigned>(part));
+  }
+  EXPECT_FALSE(a_.holds.stops_commands());
+  EXPECT_EQ(a_.holds.sendable(), 0U);
+  EXPECT_EQ(names(held_.release(Commit::kInSyncSet, {19})), "a");
+  EXPECT_EQ(a_.holds.sendable(), 0U) << "the lease is not checked yet";
+  EXPECT_FALSE(may_send(a_, true));
+  EXPECT_EQ(a_.holds.sendable(), 100U);
+  EXPECT_EQ(held_.oldest(Commit::kInSyncSet, at(9)), at(2));
+  a_.holds.on_sent(70);
+  EXPECT_EQ(names(held_.release(Commit::kInSyncSet, {20})), "a");
+  EXPECT_FALSE(may_send(a_, false));
+  EXPECT_EQ(a_.holds.sendable(), 0U) << "the lease has expired";
+  EXPECT_EQ(names(held_.release(Commit::kLease, kAllOffsets)), "a");
+  EXPECT_FALSE(may_send(a_, true));
+  EXPECT_EQ(a_.holds.sendable(), 130U);
+  EXPECT_EQ(names(held_.release(Commit::kInSyncSet, {30})), "a");
+  EXPECT_TRUE(may_send(a_, true));
+}
+
+TEST_F(HeldRepliesTest, APartWaitsForBothKindsOfCommit) {
+  for (const int part : {1, 2}) {
+    for (const Commit commit : {Commit::kDurable, Commit::kInSyncSet})
+      held_.hold_part(commit, &a_, {10L * part}, at(part));
+    a_.holds.on_checked(100UL * static_cast<unsigned>(part));
+  }
+  EXPECT_EQ(names(held_.release(Commit::kInSyncSet, {20})), "a");
+  EXPECT_FALSE(may_send(a_, true));
+  EXPECT_EQ(a_.holds.sendable(), 0U);
+  EXPECT_EQ(names(held_.release(Commit::kDurable, {10})), "a");
+  EXPECT_FALSE(may_send(a_, true));
+  EXPECT_EQ(a_.holds.sendable(), 100U);
+}
+
+TEST_F(HeldRepliesTest, TooManyPartsStopAClientUntilOneIsCommitted) {
+  for (std::int64_t offset = 1; offset <= std::int64_t{HeldParts::kMaxParts}; ++offset) {
+    ASSERT_FALSE(a_.holds.stops_commands());
+    held_.hold_part(Commit::kDurable, &a_, {offset}, at(1));
+  }
+  EXPECT_TRUE(a_.holds.stops_commands());
+  EXPECT_EQ(names(held_.release(Commit::kDurable, {1})), "a");
+  EXPECT_FALSE(a_.holds.stops_commands());
+}
+
 TEST_F(HeldRepliesTest, AReleasedReplyNeedsTheLeaseAgain) {
   held_.hold(Commit::kDurable, &a_, {10}, at(1));
   EXPECT_EQ(names(held_.release(Commit::kDurable, {10})), "a");
@@ -65,9 +112,9 @@ TEST_F(HeldRepliesTest, AReleasedReplyNeedsTheLeaseAgain) {
 TEST_F(HeldRepliesTest, AReplyWaitsForAllOfItsHolds) {
   held_.hold(Commit::kAnyReplica, &a_, {10}, at(1));
   EXPECT_TRUE(a_.holds.is_waiting());
-  EXPECT_FALSE(a_.holds.is_blocked());
+  EXPECT_FALSE(a_.holds.is_unconfirmed());
   held_.hold(Commit::kDurable, &a_, {10}, at(1));
-  EXPECT_TRUE(a_.holds.is_blocked());
+  EXPECT_TRUE(a_.holds.is_unconfirmed());
   EXPECT_EQ(names(held_.release(Commit::kDurable, {10})), "a");
   EXPECT_FALSE(may_send(a_, true));
   EXPECT_EQ(names(held_.release(Commit::kAnyReplica, {10})), "a");

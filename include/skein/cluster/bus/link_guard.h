@@ -123,6 +123,9 @@ class LinkGuard {
 
   void want_challenge(bool drops_unsigned);
   [[nodiscard]] std::string offer(const std::string& packet);
+  [[nodiscard]] std::string seal_batch(std::string_view packet, const BusSecrets& secrets);
+  [[nodiscard]] GuardVerdict check_batch(std::span<char> packet, bool must_be_signed,
+                                         const BusSecrets& secrets);
   [[nodiscard]] GuardVerdict check_unsigned(std::string_view packet, bool must_be_signed,
                                             const BusSecrets& secrets);
   [[nodiscard]] Hmac::Sum tag_of(const Hmac& key, bool is_own, std::uint64_t count, std::string_view header,

@@ -209,8 +209,10 @@ struct PacketHeader {
   bool disk_fails = false;   // as a primary the sender would refuse writes. Of marked packets alone
   // This PONG on the sender's own link answers a PING that came on it. Only marked packets say so.
   bool answers_ping = false;
-  bool is_witness = false;    // Only marked packets say so.
-  bool rewrites_aof = false;  // Only marked packets say so.
+  bool is_witness = false;  // Only marked packets say so.
+  bool rewrites_aof =
+      false;  // The sender has an AOF, and is rewriting or saving. Only marked packets say so.
+  bool reads_batches = false;  // The sender accepts message_batch.h. Only marked packets say so.
 };
 
 // A view: it lives as long as the bytes it was decoded from.

@@ -1,7 +1,7 @@
 // Holds a client's replies until an offset of the replication stream is committed. This class does no I/O and
 // reads no clock, so the server (ReplyGate) and the simulator run the same code.
 //
-// Replies must be sent in order, so a hold applies to all of a client's pending output. The last step before
+// Replies must be sent in order, so a hold also applies to all later replies. The last step before
 // a write is acknowledged is always `check_lease`, because the primary may have been replaced since the write
 // was executed or while its reply was held.
 #pragma once
@@ -12,34 +12,23 @@
 #include <cstdint>
 #include <vector>
 
-#include <skein/base/ids.h>
-#include <skein/base/time.h>
+#include <skein/replication/commit/held_parts.h>
 
 namespace skein {
-
-// The conditions under which an offset counts as committed. Each has its own queue of waiting clients.
-enum class Commit : std::uint8_t {
-  kLease,       // The primary has renewed its write lease, which commits every offset at once.
-  kAnyReplica,  // At least one replica has acknowledged the offset.
-  kDurable,     // The AOF has the offset, as `appendfsync` requires.
-  kInSyncSet,   // Every member of the in-sync set has acknowledged the offset (sync-replication).
-  kClaim,       // The shard record holds this node's slots and config epoch (cluster-quorum nodes).
-  kFreed,       // The memory of a flush has been freed. The offset is the number of that flush.
-};
-
-// Stands for an offset that is not known yet, because the write has not been added to the stream.
-inline constexpr ReplOffset kPendingOffset{INT64_MAX};
-// Committing this offset releases every hold, including those with a pending offset.
-inline constexpr ReplOffset kAllOffsets = kPendingOffset;
 
 // Records what one client's replies are waiting for, so that the request path need not search the queues.
 class HoldState {
  public:
-  // Returns true if the client's output must not be sent now.
+  // Returns true if some of the client's output must not be sent now.
   [[nodiscard]] bool is_held() const { return bits_ != 0; }
-  // Returns true if the client must not execute further commands. If such a wait is abandoned, the client's
-  // output must be discarded, because it could acknowledge a write that is later lost.
-  [[nodiscard]] bool is_blocked() const {
+  // Returns true if the client must not execute further commands.
+  [[nodiscard]] bool stops_commands() const {
+    return (bits_ & (bit(Commit::kLease) | bit(Commit::kClaim) | bit(Commit::kFreed) | bit(Commit::kRelayed) |
+                     kFull)) != 0;
+  }
+  // Returns true if the client's output must be discarded when its wait is abandoned, because it could
+  // acknowledge a write that is later lost.
+  [[nodiscard]] bool is_unconfirmed() const {
     return (bits_ & (bit(Commit::kLease) | bit(Commit::kDurable) | bit(Commit::kInSyncSet) |
                      bit(Commit::kClaim) | bit(Commit::kFreed))) != 0;
   }
@@ -48,13 +37,29 @@ class HoldState {
   // Holds the client's output until the next HeldReplies::check_lease.
   void require_lease() { bits_ |= kUnchecked; }
 
+  // While is_held(), returns how many bytes at the start of the output can be sent nevertheless.
+  [[nodiscard]] std::size_t sendable() const {
+    const bool holds_all = (bits_ & ~(bit(Commit::kDurable) | bit(Commit::kInSyncSet) | kFull)) != 0;
+    return holds_all || parts_.empty() ? 0 : parts_.committed_size();
+  }
+  [[nodiscard]] bool covers(Commit commit, ReplOffset offset) const {
+    return !parts_.empty() && parts_.covers(commit, offset);
+  }
+  // Call it after each check_lease. Output that is not held may be sent without a call of on_sent.
+  void on_checked(std::size_t size) { parts_.on_checked(is_held() ? size : 0); }
+  void on_sent(std::size_t bytes) { parts_.on_sent(bytes); }
+
  private:
   template <typename>
   friend class HeldReplies;
-  static constexpr std::uint8_t kUnchecked = 1;
-  static constexpr std::uint8_t bit(Commit commit) { return 2U << static_cast<unsigned>(commit); }
+  using Bits = std::uint16_t;
+  static constexpr Bits kUnchecked = 1;
+  static constexpr Bits kFull = 2;  // This caches parts_.is_full().
+  static constexpr Bits bit(Commit commit) { return static_cast<Bits>(4U << static_cast<unsigned>(commit)); }
+  void set(Bits bits, bool on) { bits_ = static_cast<Bits>(on ? bits_ | bits : bits_ & ~bits); }
 
-  std::uint8_t bits_ = 0;
+  Bits bits_ = 0;
+  HeldParts parts_;
 };
 
 // `Handle` is a pointer or smart pointer to an object that has a HoldState member named `holds`.
@@ -68,11 +73,19 @@ class HeldReplies {
   };
   using Holds = std::vector<Hold>;
 
-  // Holds the client's replies until `offset` is committed. A client that is already in this queue keeps its
-  // earlier offset and start time.
+  // Holds all of the client's replies until `offset` is committed. A client that is already in this queue
+  // keeps its earlier offset and start time.
   void hold(Commit commit, const Handle& client, ReplOffset offset, MonoTime now) {
     if (!contains(commit, client)) queue(commit).push_back({client, offset, now});
-    client->holds.bits_ |= HoldState::bit(commit);
+    client->holds.set(HoldState::bit(commit), true);
+  }
+  // Holds only the client's new replies (see HeldParts::add), and lets it execute further commands. All
+  // holds of kDurable and kInSyncSet, and no others, must be added in this way.
+  void hold_part(Commit commit, const Handle& client, ReplOffset offset, MonoTime now) {
+    HoldState& holds = client->holds;
+    holds.parts_.add(commit, offset, now);
+    holds.set(HoldState::kFull, holds.parts_.is_full());
+    hold(commit, client, offset, now);
   }
   // Like `hold`, but moves an existing hold to `offset`. Its timeout does not restart.
   void extend(Commit commit, const Handle& client, ReplOffset offset, MonoTime now) {
@@ -92,19 +105,20 @@ class HeldReplies {
   // If the client needs a lease check, calls `has_lease()` and holds the replies unless it returns true.
   void check_lease(const Handle& client, const auto& has_lease) {
     if ((client->holds.bits_ & HoldState::kUnchecked) == 0) return;
-    client->holds.bits_ &= ~HoldState::kUnchecked;
+    client->holds.set(HoldState::kUnchecked, false);
     if (!has_lease()) hold(Commit::kLease, client, {}, {});
   }
 
   // Ends the holds up to offset `committed` and returns them, oldest first. The caller must pass each of
-  // their clients to `check_lease` before sending its replies.
+  // their clients to `check_lease` before sending its replies. A client with further parts stays queued.
   [[nodiscard]] Holds release(Commit commit, ReplOffset committed) {
-    return take(commit, [&](const Hold& one) { return one.offset <= committed; });
+    return take(commit, committed, [&](const Hold& one) { return one.offset <= committed; });
   }
   // Like `release`, but ends the holds that started at or before `since`. A hold that has no offset yet does
-  // not time out.
+  // not time out. All parts of such a client end together.
   [[nodiscard]] Holds expire(Commit commit, MonoTime since) {
-    return take(commit, [&](const Hold& one) { return one.offset != kPendingOffset && one.since <= since; });
+    return take(commit, kAllOffsets,
+                [&](const Hold& one) { return one.offset != kPendingOffset && one.since <= since; });
   }
   // Removes all holds of the client. The caller must do this before it destroys the client.
   void forget(const Handle& client) {
@@ -120,26 +134,42 @@ class HeldReplies {
   // Returns the start time of the oldest hold that can time out, or `now` if there is none.
   [[nodiscard]] MonoTime oldest(Commit commit, MonoTime now) const {
     for (const Hold& one : all(commit)) {
-      if (one.offset != kPendingOffset) return one.since;
+      if (one.offset != kPendingOffset) now = std::min(now, one.since);
     }
     return now;
   }
 
  private:
   Holds& queue(Commit commit) { return queues_[static_cast<std::size_t>(commit)]; }
-  Holds take(Commit commit, const auto& has_ended) {
+  Holds take(Commit commit, ReplOffset committed, const auto& has_ended) {
     Holds ended;
-    std::erase_if(queue(commit), [&](const Hold& one) {
-      if (!has_ended(one)) return false;
-      one.client->holds.bits_ &= ~HoldState::bit(commit);
-      one.client->holds.require_lease();
-      ended.push_back(one);
-      return true;
-    });
+    Holds& holds = queue(commit);
+    std::size_t kept = 0;
+    for (Hold& one : holds) {
+      if (has_ended(one)) {
+        ended.push_back(one);
+        if (!advance(commit, committed, one)) continue;
+      }
+      std::swap(holds[kept++], one);
+    }
+    holds.resize(kept);
     return ended;
   }
+  // Moves an ended hold to its client's next part, and returns false if there is none.
+  static bool advance(Commit commit, ReplOffset committed, Hold& hold) {
+    HoldState& holds = hold.client->holds;
+    holds.parts_.release(commit, committed);
+    const HeldParts::Part* const next = holds.parts_.first(commit);
+    holds.set(HoldState::kFull, holds.parts_.is_full());
+    holds.set(HoldState::bit(commit), next != nullptr);
+    holds.require_lease();
+    if (next == nullptr) return false;
+    hold.offset = next->offset;
+    hold.since = next->since;
+    return true;
+  }
 
-  std::array<Holds, 6> queues_;  // There is one queue for each Commit value, in order of arrival.
+  std::array<Holds, kCommitKinds> queues_;  // There is one queue for each Commit value, in order of arrival.
 };
 
 }  // namespace skein

@@ -15,7 +15,7 @@ namespace skein {
 [[nodiscard]] inline bool may_execute(const Client& client) {
   const Session& session = client.session;
   return !session.closing && session.suspended == nullptr && !client.is_throttled &&
-         !client.holds.is_blocked() && !session.output().has_passed_bound();
+         !client.holds.stops_commands() && !session.output().has_passed_bound();
 }
 
 class Batches {

@@ -44,6 +44,7 @@ class Client final : public Peer, public OutputObserver {
   };
   Batch batch;
   struct Turn {
+    bool is_open = false;   // It is being served, and ReplyGate has not seen all of its new replies.
     bool starved = false;   // the input ends inside a request
     bool only_read = true;  // its replies need not wait for the turn's end
     // Not zero if a reply shows data that can still be lost. ReplyGate sets one bit for each commit source.

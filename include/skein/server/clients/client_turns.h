@@ -25,6 +25,7 @@ class ClientTurns final : public ClientHandler {
     asio::io_context& loop;
     Dispatcher& dispatcher;
     Keyspace& keyspace;
+    CallListeners& calls;
     SessionRegistry& sessions;
     WatchTable& watch;
     WaitingRoom& waiting;

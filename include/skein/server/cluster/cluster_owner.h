@@ -8,6 +8,8 @@
 
 namespace skein {
 
+class Session;
+
 class ClusterOwner {
  public:
   virtual ~ClusterOwner() = default;
@@ -55,7 +57,10 @@ class ClusterOwner {
   virtual void ask_to_take_over(const AskToTakeOver& whom) = 0;
 
   // Delivers a Pub/Sub message that was published on another node.
-  virtual void on_published(const MessageHeard& message) = 0;
+  virtual void on_published(std::string_view channel, std::string_view text, bool to_shard) = 0;
+  // Makes a client's further commands wait until resume_publishers().
+  virtual void pause_publisher(Session& publisher) = 0;
+  virtual void resume_publishers() = 0;
   // Returns whether any client is subscribed to keyspace notifications.
   [[nodiscard]] virtual bool hears_key_events() const = 0;
 };

@@ -82,7 +82,8 @@ class ClusterRunner final : public ClusterActions,
   void carry_out_command() override { carry_out_effects(true); }
   // A change that must be saved is noted where the next start finds it, and saved in the background.
   void carry_out_slot_move() override;
-  void publish(std::string_view channel, std::string_view message, bool to_shard) override;
+  void publish(Session& publisher, std::string_view channel, std::string_view message,
+               bool to_shard) override;
   // Key events, for clients that listen on other nodes: KeyspaceNotifier::Forwarder.
   [[nodiscard]] bool has_subscribers() const override { return node_->pubsub.has_key_event_subscribers(); }
   void forward(std::string_view channel, std::string_view event) override {
@@ -151,6 +152,8 @@ class ClusterRunner final : public ClusterActions,
   void on_bus_down(BusKey link) override;
   void on_bus_packet(BusKey link, std::string_view remote_ip, std::string_view local_ip,
                      std::string_view bytes) override;
+  void on_bus_messages(BusKey link, const NodeId& sender, std::string_view bytes) override;
+  void on_bus_caught_up() override { owner_.resume_publishers(); }
   void on_bus_trouble(BusKey link, std::string_view peer, BusTrouble trouble) override;
   void on_bus_handshake_failed(std::string_view peer, std::string_view why) override;
   void on_bus_accept_failed(std::string_view why) override;

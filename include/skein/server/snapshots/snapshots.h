@@ -12,6 +12,7 @@
 
 #include <asio/io_context.hpp>
 
+#include <skein/append_only/rewrite_turns.h>
 #include <skein/base/copy_kind.h>
 #include <skein/disk/descriptor.h>
 #include <skein/persist/rdb_writer.h>
@@ -42,6 +43,7 @@ class Snapshots final : public SnapshotActions {
     virtual void close_later(Descriptor file) = 0;
     // A full sync of a replica has replaced this node's RDB file.
     virtual void on_sync_file_written() {}
+    [[nodiscard]] virtual ShardPeers shard_peers() const { return {}; }
   };
   // Data that have been loaded count as saved: the time of the last save begins as now.
   Snapshots(asio::io_context& loop, const Config& config, Keyspace& keyspace, Loading& loading, Log& log,
@@ -153,6 +155,7 @@ class Snapshots final : public SnapshotActions {
   void log_end(const Job& job, const Child::Ending& ending);
   static void tell(Job& job, Result<void> outcome);
   [[nodiscard]] const SavePoint* due_point(MonoTime now) const;
+  [[nodiscard]] bool is_own_turn(const SavePoint& due, MonoTime now);
   void set_outcome(const Result<void>& outcome);
 
   asio::io_context& loop_;
@@ -171,6 +174,7 @@ class Snapshots final : public SnapshotActions {
   bool scheduled_ = false;
   std::bitset<kSlotCount> kept_slots_;  // The slots that were copied since older copies were last deleted.
   MonoTime save_points_deferred_until_{};
+  append_only::RewriteTurns turns_;
   std::uint64_t completed_saves_ = 0;
   std::int64_t last_seconds_ = -1;
   std::uint64_t saves_ = 0;

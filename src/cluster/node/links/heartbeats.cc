@@ -212,6 +212,7 @@ PacketHeader Heartbeats::own_header(MessageType type) {
   header.state_ok = shared_.state == ClusterState::kOk;
   header.has_functions = data_.has_functions;
   header.migrates_slots = true;
+  header.reads_batches = true;
   header.is_witness = settings_.is_witness;
   header.quorum = settings_.quorum;
   header.hears_key_events = hears_key_events_;
@@ -229,8 +230,8 @@ void Heartbeats::send(LinkId link, MessageType type, PacketBytes bytes, MonoTime
   if (may_send_on(link)) outbox_.push(SendPacket{link, type, std::move(bytes)}, deadline);
 }
 
-void Heartbeats::send_at_once(LinkId link, MessageType type, PacketBytes bytes) {
-  if (may_send_on(link)) outbox_.push_at_once(SendPacket{link, type, std::move(bytes)});
+void Heartbeats::send_at_once(LinkId link, MessageType type, PacketBytes bytes, std::size_t messages) {
+  if (may_send_on(link)) outbox_.push_at_once(SendPacket{link, type, std::move(bytes), messages});
 }
 
 bool Heartbeats::may_send_on(LinkId link) const {

@@ -64,7 +64,7 @@ class Heartbeats final : public Part {
   void send(LinkId link, MessageType type, PacketBytes bytes, MonoTime deadline);
   // Sends without waiting for a pending save of nodes.conf. The packet must contain only state that is
   // already saved.
-  void send_at_once(LinkId link, MessageType type, PacketBytes bytes);
+  void send_at_once(LinkId link, MessageType type, PacketBytes bytes, std::size_t messages = 1);
 
   // Sets the header flag that says whether a client of this node subscribes to keyspace notifications.
   void set_hears_key_events(bool on) { hears_key_events_ = on; }

@@ -17,6 +17,12 @@ constexpr std::size_t kMaxQueuedBytes = std::size_t{1024} * 1024;
 constexpr milliseconds kLongestWait{2000};
 // This long after connecting to a peer, assume that it knows this node even if it has not connected back.
 constexpr milliseconds kKnownAfter{1000};
+// A heartbeat can overtake a batch only before that is being written, so only a single message may be larger.
+constexpr std::size_t kMaxBatchBytes = std::size_t{32} * 1024;
+
+MessageType type_for(Audience audience) {
+  return audience == Audience::kShard ? MessageType::kPublishShard : MessageType::kPublish;
+}
 
 }  // namespace
 
@@ -68,20 +74,55 @@ void PubSubRelay::publish(const PublishBody& message, Audience audience) {
     ++dropped_;
     return;
   }
-  const MessageType type = audience == Audience::kShard ? MessageType::kPublishShard : MessageType::kPublish;
-  PacketBytes bytes;
+  const std::size_t size = batch_.size() + message.channel.size() + message.message.size();
+  if (batch_.count() != 0 && (audience != batch_audience_ || size > kMaxBatchBytes)) send_batch();
+  batch_audience_ = audience;
+  batch_.add(type_for(audience), message);
+}
+
+// Redis, Valkey and older Skein nodes get one PUBLISH packet for each message, and so does a node that has no
+// link, because it may return as one of those.
+void PubSubRelay::send_batch() {
+  const MessageType type = type_for(batch_audience_);
+  const std::size_t count = batch_.count();
+  const auto batch = std::make_shared<const std::string>(batch_.finish());
+  unsent_ += batch->size();
+  std::vector<PacketBytes> packets;
   each_other([&](NodeIndex index) {
-    if (topology_.node(index).in_handshake() || !is_for(index, audience)) return;
-    // If messages are already queued for the node, queue this one too to preserve their order.
+    if (topology_.node(index).in_handshake() || !is_for(index, batch_audience_)) return;
+    // If messages are already queued for the node, queue these too to preserve their order.
     const bool send_now = conditions_.can_receive(index) && (queues_.empty() || queue_for(index) == nullptr);
+    const NodeLinks& link = links(index);
+    if (send_now && link.batch_out == link.out)
+      return uses_.heartbeats.send_at_once(link.out, type, batch, count);
     if (!send_now && !should_queue(index)) return;
-    if (bytes == nullptr) {
-      bytes =
-          std::make_shared<const std::string>(encode_publish(header(type), message, settings_.mark_packets));
-      unsent_ += bytes->size();
-    }
-    send_now ? uses_.heartbeats.send_at_once(links(index).out, type, bytes) : enqueue(index, type, bytes);
+    if (packets.empty()) packets = split(*batch);
+    for (const PacketBytes& packet : packets)
+      send_now ? uses_.heartbeats.send_at_once(link.out, type, packet) : enqueue(index, type, packet);
   });
+}
+
+std::vector<PacketBytes> PubSubRelay::split(std::string_view batch) {
+  std::vector<PacketBytes> packets;
+  auto reader = BatchReader::open(batch);
+  SKEIN_ASSERT(reader.has_value());
+  const PacketHeader own = header(reader->type());
+  while (const auto message = reader->next()) {
+    packets.push_back(
+        std::make_shared<const std::string>(encode_publish(own, *message, settings_.mark_packets)));
+    unsent_ += packets.back()->size();
+  }
+  return packets;
+}
+
+bool PubSubRelay::accept(LinkId link, const NodeId& sender, const BatchReader& batch, MonoTime now) {
+  const NodeIndex index = topology_.find(sender);
+  if (index.is_none() || index == kSelf || links(index).in != link || topology_.node(index).in_handshake() ||
+      health(index).hearsay)
+    return false;
+  health(index).data_received = now;
+  outbox_.count_received(batch.type(), batch.count());
+  return true;
 }
 
 // Records which peers will accept this node's Pub/Sub messages. A peer accepts them once it has received this
@@ -129,6 +170,8 @@ bool PubSubRelay::primary_tells_key_events() const {
 }
 
 void PubSubRelay::on_heartbeat(const Arrival& arrival) {
+  if (arrival.link_node == arrival.sender && arrival.packet.reads_batches && settings_.mark_packets)
+    links(arrival.sender).batch_out = arrival.origin.link;
   health(arrival.sender).hears_key_events = arrival.packet.hears_key_events;
   has_key_event_subscribers_ = has_key_event_subscribers_ || arrival.packet.hears_key_events;
 }

@@ -6,6 +6,8 @@
 
 #include <deque>
 
+#include <skein/cluster/bus/message_batch.h>
+
 #include "state/member_part.h"
 
 namespace skein::member {
@@ -23,6 +25,7 @@ class PubSubRelay final : public Part {
 
   void publish(const PublishBody& message, Audience audience);
   void on_message(const Arrival& arrival);
+  [[nodiscard]] bool accept(LinkId link, const NodeId& sender, const BatchReader& batch, MonoTime now);
 
   // Returns whether another node has subscribers to keyspace notifications.
   [[nodiscard]] bool has_key_event_subscribers() const { return has_key_event_subscribers_; }
@@ -32,8 +35,11 @@ class PubSubRelay final : public Part {
   // notifications, announces that. Also rechecks whether other nodes have such subscribers.
   void on_tick(Now now);
 
-  // Called when the server has collected the pending packets. Resets the count of unsent bytes.
-  void on_taken() { unsent_ = 0; }
+  // Called when the server collects the pending packets.
+  void before_take() {
+    if (batch_.count() != 0) send_batch();
+    unsent_ = 0;
+  }
   [[nodiscard]] std::uint64_t dropped() const { return dropped_; }
   void forget(NodeIndex index);  // Drops the queue of a node that is about to be removed.
 
@@ -48,6 +54,8 @@ class PubSubRelay final : public Part {
     std::size_t size = 0;
     std::deque<Waiting> messages;
   };
+  void send_batch();
+  [[nodiscard]] std::vector<PacketBytes> split(std::string_view batch);
   [[nodiscard]] bool should_queue(NodeIndex index) const;
   [[nodiscard]] Queue* queue_for(NodeIndex index);
   void enqueue(NodeIndex index, MessageType type, const PacketBytes& bytes);
@@ -62,6 +70,8 @@ class PubSubRelay final : public Part {
   bool has_key_event_subscribers_ = false;
   std::size_t unsent_ = 0;  // The bytes published since the server last collected the pending packets.
   std::uint64_t dropped_ = 0;
+  BatchWriter batch_;  // These messages have been published but not sent.
+  Audience batch_audience_ = Audience::kEverybody;
   std::vector<Queue> queues_;
   // The epochs as last saved in nodes.conf.
   Epoch current_epoch_;

@@ -47,6 +47,7 @@ struct NodeLinks {
   // The last links in each direction by which a packet with Skein's checksum came.
   LinkId marked_in;
   LinkId marked_out;
+  LinkId batch_out;  // The peer has said on this outbound link that it reads message_batch.h.
   // The last links in each direction on which a signed heartbeat came.
   struct Signed {
     LinkId link;

@@ -35,7 +35,7 @@ void Outbox::push_in_turn(Effect effect) {
 
 void Outbox::release(Effect effect) {
   if (const auto* packet = std::get_if<SendPacket>(&effect)) {
-    ++counts_.sent[static_cast<std::size_t>(packet->type)];
+    counts_.sent[static_cast<std::size_t>(packet->type)] += packet->messages;
   }
   ready_.push_back(std::move(effect));
 }

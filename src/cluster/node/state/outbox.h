@@ -57,7 +57,9 @@ class Outbox {
   [[nodiscard]] Effects take();
   [[nodiscard]] bool is_waiting() const { return !waiting_.empty(); }
   [[nodiscard]] const MessageCounts& counts() const { return counts_; }
-  void count_received(MessageType type) { ++counts_.received[static_cast<std::size_t>(type)]; }
+  void count_received(MessageType type, std::size_t count = 1) {
+    counts_.received[static_cast<std::size_t>(type)] += count;
+  }
 
  private:
   struct Waiting {

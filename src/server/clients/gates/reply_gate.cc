@@ -47,7 +47,10 @@ void ReplyGate::note_uncommitted(Client& client, const Prepared* request) {
       return request != nullptr && shows_change(track.keys, progress, client.session, *request) &&
              (facts_.gates & request->command->gates & gate::kGroup) == 0;
     };
-    if (progress.must_hold(client.session.written, shows)) client.turn.shows_uncommitted |= track.bit;
+    // A read that follows a held write waits for that write, and not for the later writes of other clients.
+    const ReplOffset written = client.session.written;
+    if (progress.must_hold(client.holds.covers(track.commit, written) ? ReplOffset{} : written, shows))
+      client.turn.shows_uncommitted |= track.bit;
   }
 }
 
@@ -59,7 +62,7 @@ void ReplyGate::after_wait(Client& client) {
     const bool has_changes = track.commit == Commit::kDurable ||
                              (!track.keys.empty() && may_show_data(client.session.last_command));
     if (has_changes && !progress.is_failing && !progress.refuses_keys && progress.end > progress.committed)
-      held_.extend(track.commit, &client, progress.end, facts_.now.mono);
+      held_.hold_part(track.commit, &client, progress.end, facts_.now.mono);
   }
 }
 
@@ -69,7 +72,7 @@ void ReplyGate::after_delayed_request(Client& client, const Prepared& request) {
   const std::uint8_t shown = std::exchange(client.turn.shows_uncommitted, 0);
   for (const Track& track : tracks_) {
     if (track.source != nullptr && (shown & track.bit) != 0)
-      held_.extend(track.commit, &client, track.source->progress().end, facts_.now.mono);
+      held_.hold_part(track.commit, &client, track.source->progress().end, facts_.now.mono);
   }
 }
 
@@ -79,7 +82,8 @@ void ReplyGate::hold_uncommitted(Client& client) {
   for (const Track& track : tracks_) {
     if (track.source == nullptr || (shown & track.bit) == 0) continue;
     const CommitProgress progress = track.source->progress();
-    if (progress.end > progress.committed) held_.hold(track.commit, &client, progress.end, facts_.now.mono);
+    if (progress.end > progress.committed)
+      held_.hold_part(track.commit, &client, progress.end, facts_.now.mono);
   }
 }
 
@@ -103,6 +107,7 @@ std::size_t ReplyGate::abandon(Commit commit) {
   held_.check_lease(&client,
                     [&] { return has_lease ? *has_lease : has_lease.emplace(turn_.may_acknowledge()); });
   if (has_source_) hold_uncommitted(client);
+  client.holds.on_checked(client.session.output().size());
 }
 
 bool ReplyGate::is_released(Client& client) {
@@ -113,7 +118,11 @@ bool ReplyGate::is_released(Client& client) {
 
 void ReplyGate::end_turn(std::span<ClientConnection* const> served) {
   std::optional<bool> has_lease;
-  for (ClientConnection* const connection : served) update_holds(Client::of(*connection), has_lease);
+  for (ClientConnection* const connection : served) {
+    Client& client = Client::of(*connection);
+    client.turn.is_open = false;
+    update_holds(client, has_lease);
+  }
 }
 
 bool ReplyGate::hold_for_replica(Client& client, bool may_start) {
@@ -128,17 +137,16 @@ void ReplyGate::release(Commit commit, ReplOffset committed) {
 
 ReplyGate::Held::Holds ReplyGate::release_now(Commit commit, ReplOffset committed) {
   auto released = held_.release(commit, committed);
+  // These clients may be in the middle of a command. They are checked and flushed when their turn ends.
+  std::erase_if(released, [](const Held::Hold& hold) { return hold.client->turn.is_open; });
   std::optional<bool> has_lease;
-  for (const auto& hold : released) {
-    hold.client->turn = {};
-    update_holds(*hold.client, has_lease);
-  }
+  for (const auto& hold : released) update_holds(*hold.client, has_lease);
   return released;
 }
 
 void ReplyGate::on_slots_lost(bool in_turn) {
   clients_.each([&](Client& client) {
-    if (in_turn ? client.holds.is_blocked() : client.holds.is_held()) drop(client);
+    if (in_turn ? client.holds.is_unconfirmed() : client.holds.is_held()) drop(client);
   });
 }
 

@@ -48,7 +48,6 @@ void SyncCommit::on_mode_changed() {
   // of tracked keys fail, so expirations are then not tracked. That is safe because the keys expire on the
   // replicas at the same time.
   reads_.set_tracking(is_on(), state().lacks_replicas ? KeyEvents::kAll & ~kEventsByTime : KeyEvents::kAll);
-  is_on() ? parts_.listeners.listen(reads_) : parts_.listeners.stop(reads_);
   gate_.set_source(Commit::kInSyncSet, is_on() ? this : nullptr);
   parts_.gates.set(GateCause::kFewSyncReplicas, state().lacks_replicas);
 }

@@ -10,6 +10,7 @@ namespace skein {
 void UncommittedReads::set_tracking(bool on, KeyEvents::Mask events) {
   set_enabled(on);
   on ? keyspace_.context().events.listen(*this, events) : keyspace_.context().events.stop(*this);
+  if (on != std::exchange(sees_calls_, on)) on ? calls_.listen(*this) : calls_.stop(*this);
 }
 
 bool UncommittedReads::shows_libraries(const Command& command) const {
@@ -24,19 +25,31 @@ void UncommittedReads::on_called(const Call& call) {
   if ((command.categories & category::kScripting) != 0 && command.is(flag::kWrite) &&
       !command.traits.runs_script)
     mark(kLibraries);
+  if (!call.is_of_script() || empty() || seen_by_ == call.session.id()) return;
+  if (reveals(call.session.db, command, call.arguments)) seen_by_ = call.session.id();
 }
 
 // Write commands are checked too, because one that changes nothing, such as a failed SETNX, still reveals
-// data.
+// data. The declared keys of a script count, because its routing depends on whether they exist.
+bool UncommittedReads::reveals(int db, const Command& command, std::span<const std::string_view> arguments) {
+  if (shows_libraries(command)) return true;
+  if (command.traits.runs_script) return used_by(db, command, arguments);
+  return command.traits.reads_by_pattern ||
+         (command.is(flag::kReadOnly | flag::kWrite) && used_by(db, command, arguments, true));
+}
+
 bool UncommittedReads::shown_by(const Session& session, const Prepared& request) {
   if (request.command == nullptr || empty()) return false;
   const Command& command = *request.command;
+  if (request.hinted && command.single_key) return has(request.hash);
+  if (seen_by_ == session.id() && (command.traits.runs_script || command.traits.executes)) {
+    seen_by_ = 0;
+    return true;
+  }
   // An aborted EXEC reveals that a watched key has changed.
   if (command.traits.executes && session.transaction != nullptr && session.dirty_watch) return true;
-  if (request.hinted && command.single_key) return has(request.hash);
   return any_call(session, command, request.arguments, [&](const Command& called, const auto& arguments) {
-    return called.traits.runs_script || called.traits.reads_by_pattern || shows_libraries(called) ||
-           (called.is(flag::kReadOnly | flag::kWrite) && used_by(session.db, called, arguments, true));
+    return reveals(session.db, called, arguments);
   });
 }
 

@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/memory.h>
 #include <skein/config/config.h>
 #include <skein/disk/directory_sync.h>
 #include <skein/disk/leftovers.h>
@@ -322,14 +323,18 @@ void FullSync::replace_data() {
   parts_.loading.begin_foreign(false, written_);
   // A job must be copyable.
   auto box = std::make_shared<std::vector<DetachedTables>>(std::move(old));
-  parts_.jobs.submit([box] { box->clear(); },
-                     [self = weak_from_this()] {
-                       const auto sync = self.lock();
-                       if (sync == nullptr || sync->stage_ != Stage::kEmptying) return;
-                       sync->began_foreign_ = false;
-                       sync->parts_.loading.end_foreign(0, 0);
-                       sync->load_file();
-                     });
+  const auto free_old_data = [box] {
+    box->clear();
+    // The new data would not reuse all of these pages, and the allocator would keep them for several seconds.
+    give_back_unused_memory();
+  };
+  parts_.jobs.submit(free_old_data, [self = weak_from_this()] {
+    const auto sync = self.lock();
+    if (sync == nullptr || sync->stage_ != Stage::kEmptying) return;
+    sync->began_foreign_ = false;
+    sync->parts_.loading.end_foreign(0, 0);
+    sync->load_file();
+  });
 }
 
 // There before anybody could hear that it is being loaded; and there is memory for so little.

@@ -384,6 +384,13 @@ class Loopback {
     if (at == table.end() || hosts_[i]->is_mute || hosts_[i]->mute_to == at->second.first) return;
     Host& to = *hosts_[at->second.first];
     if (!to.node || to.is_frozen) return;
+    if (auto batch = BatchReader::open(*packet.bytes)) {
+      const NodeId sender = node(i).topology().self().id;
+      if (!to.node->pubsub.accept(at->second.second, sender, *batch, now_at(at->second.first).mono)) return;
+      while (const auto message = batch->next())
+        to.seen.emplace_back(MessageHeard{std::string(message->channel), std::string(message->message)});
+      return;
+    }
     to.node->on_packet({at->second.second, "127.0.0.1", "127.0.0.1"}, *packet.bytes,
                        now_at(at->second.first));
   }

@@ -21,14 +21,15 @@ class ReplyGateTest : public ClientsTest {
 
   FakeLease lease_;
   NodeFacts facts_;
-  ReplyGate gate_{clients_, keyspace_, facts_, lease_};
+  CallListeners calls_;
+  ReplyGate gate_{clients_, keyspace_, calls_, facts_, lease_};
 };
 
 TEST_F(ReplyGateTest, ARenewedLeaseWakesTheWriter) {
   Client& client = connect();
   client.holds.require_lease();
   end_turn(client);
-  EXPECT_TRUE(client.holds.is_blocked());
+  EXPECT_TRUE(client.holds.is_unconfirmed());
   lease_.is_valid = true;
   gate_.release(Commit::kLease);
   EXPECT_EQ(woken(), std::vector<Client*>{&client});
@@ -63,7 +64,7 @@ TEST_F(ReplyGateTest, ADurableWriteStaysHeldIfTheLeaseHasExpired) {
   Client& client = connect();
   gate_.held().hold(Commit::kDurable, &client, {10}, {});
   EXPECT_EQ(gate_.release_now(Commit::kDurable, {10}).size(), 1U);
-  EXPECT_TRUE(client.holds.is_blocked());
+  EXPECT_TRUE(client.holds.is_unconfirmed());
 }
 
 }  // namespace

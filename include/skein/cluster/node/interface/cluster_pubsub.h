@@ -5,6 +5,7 @@
 
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
+#include <skein/cluster/bus/message_batch.h>
 #include <skein/cluster/node/types/effects.h>
 #include <skein/cluster/node/types/inputs.h>
 
@@ -21,6 +22,8 @@ class ClusterPubSub {
   // A client here has published this: those who listen at other members are to hear it, or only those of this
   // shard.
   void publish(std::string_view channel, std::string_view message, Audience audience);
+  // Counts a batch that has arrived, and returns whether the caller should deliver its messages.
+  [[nodiscard]] bool accept(LinkId link, const NodeId& sender, const BatchReader& batch, MonoTime now);
   // Whether clients here listen to what happens to keys. Others are told with the next tick.
   void set_hears_key_events(bool on);
   // Whether clients of others do.

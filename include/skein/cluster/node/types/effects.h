@@ -78,6 +78,7 @@ struct SendPacket {
   LinkId link;
   MessageType type = MessageType::kPing;
   PacketBytes bytes;
+  std::size_t messages = 1;  // A batch counts as this many packets in the statistics.
   // Heartbeats, votes, FAIL and UPDATE leave before messages of clients.
   [[nodiscard]] bool is_urgent() const {
     return type != MessageType::kPublish && type != MessageType::kPublishShard &&

@@ -24,12 +24,13 @@ class ReplyGate {
  public:
   using Held = HeldReplies<Client*>;
 
-  ReplyGate(Clients& clients, Keyspace& keyspace, const NodeFacts& facts, const Turn& turn)
+  ReplyGate(Clients& clients, Keyspace& keyspace, CallListeners& calls, const NodeFacts& facts,
+            const Turn& turn)
       : clients_(clients),
         facts_(facts),
         turn_(turn),
-        tracks_{{{Commit::kDurable, 1, UncommittedReads(keyspace)},
-                 {Commit::kInSyncSet, 2, UncommittedReads(keyspace)}}} {}
+        tracks_{{{Commit::kDurable, 1, UncommittedReads(keyspace, calls)},
+                 {Commit::kInSyncSet, 2, UncommittedReads(keyspace, calls)}}} {}
 
   // Makes replies wait for the commit offset of `source`. With nullptr, new replies do not wait for it.
   void set_source(Commit commit, const CommitSource* source);
@@ -77,7 +78,7 @@ class ReplyGate {
   [[nodiscard]] Held::Holds release_now(Commit commit, ReplOffset committed);
   // Disconnects clients whose replies are held, because the new slot owner may not have their writes. With
   // `in_turn`, a command of this iteration gave the slots away. The writes before that command are valid, so
-  // only clients that were already blocked are disconnected.
+  // only clients that were already waiting are disconnected.
   void on_slots_lost(bool in_turn);
   // Disconnects every client whose replies are waiting for this commit or are about to, and returns how many.
   std::size_t abandon(Commit commit);

@@ -21,7 +21,6 @@ class SyncCommit final : private CommitSource, public CommitMachine {
     Keyspace& keyspace;
     const NodeFacts& facts;
     GateMask& gates;
-    CallListeners& listeners;
     ClientTurns& turns;
     const ReplicationLog& stream;
     LeaseWatch& lease;
