@@ -63,7 +63,7 @@ def sample(server: Any, case: Case, warmup: float, seconds: float) -> Any:
 
 
 def measure(peers: list[str], rounds: int, warmup: float, seconds: float) -> Results:
-    binaries = {"Skein": skein_binary()} | {server_name(peer): peer for peer in peers}
+    binaries = {server_name(binary): binary for binary in (skein_binary(), *peers)}
     names = list(binaries)
     results = Results(date=time.strftime("%Y-%m-%d"), machine=describe_machine(), warmup=warmup, seconds=seconds, rounds=rounds,
                       bytes_per_key={}, cases={case.title: {name: [] for name in names} for case in CASES})

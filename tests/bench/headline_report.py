@@ -1,6 +1,7 @@
 """Generates the manual's chart and tables from the results of headline.py."""
 
 import html
+import json
 import pathlib
 import statistics
 from typing import Callable, NamedTuple, TypedDict
@@ -60,6 +61,11 @@ def memory_row(results: Results) -> list[str]:
 def readme_table(results: Results) -> str:
     rows = [[title, *(f"{number(THROUGHPUT.summarize(samples)[1])}k requests/s" for samples in servers.values())]
             for title, servers in results["cases"].items()]
+    production = json.loads(pathlib.Path(__file__).with_name("production.json").read_text())
+    [rates] = (row["rates"] for row in production["set"] if row["load"] == "50 clients")
+    group = {production["skein"]: f"{number(rates['skein'] / 1000)}k requests/s",
+             production["valkey"]: f"{number(rates['async'] / 1000)}k, or {number(rates['wait'] / 1000)}k with `WAIT`"}
+    rows.append(["SET, production group of three", *(group.get(name, "not measured") for name in results["bytes_per_key"])])
     return table(results, "Measurement", [*rows, memory_row(results)])
 
 
