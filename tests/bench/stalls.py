@@ -32,18 +32,24 @@ def format_table(saved: dict[str, Column]) -> str:
     def cell(name: str, title: str) -> str:
         return " / ".join(f"{ms:,.0f}" if ms >= 1 else "<1" for ms in saved[name][title]["ms"]) if title in saved[name] else ""
 
-    full = [name for name in saved if name.endswith(" at 100%")]
-    shown = ["Skein at 10%", *full]
-    rows = [["Longest stall in ms", *(name.removesuffix(" at 100%") for name in shown), "Extra MB"], ["---"] * (len(shown) + 2)]
-    for title, result in saved["Skein at 100%"].items():
-        grown = [saved[name][title]["mb"] for name in full if title in saved[name]]
-        rows.append([title + " †" * result["is_linear"], *(cell(name, title) for name in shown),
-                     "; ".join(f"{mb:,}" for mb in grown) if max(grown) >= 10 else ""])
-    return "".join(f"| {' | '.join(row)} |\n" for row in rows)
+    full = sorted((name for name in saved if name.endswith(" at 100%")), key=lambda name: not name.startswith("Skein"))
+    rows = [["Longest stall in ms", *(name.removesuffix(" at 100%") for name in full), "Extra MB"], ["---"] * (len(full) + 2)]
+    short = []
+    for title, result in saved[full[0]].items() if full else ():
+        results = [saved[name][title] for name in full if title in saved[name]]
+        grown = "; ".join(f"{each['mb']:,}" for each in results) if max(each["mb"] for each in results) >= 10 else ""
+        if grown or max(max(each["ms"]) for each in results) >= LIMIT_MS:
+            rows.append([title + " †" * result["is_linear"], *(cell(name, title) for name in full), grown])
+        else:
+            short.append(title)
+    return "".join(f"| {' | '.join(row)} |\n" for row in rows) + f"\nIn {len(short)} further events, no measured server stalled for {LIMIT_MS} ms.\n"
 
 
 def publish(columns: dict[str, Column]) -> None:
-    saved = json.loads(SAVED.read_text()) if SAVED.exists() else {"Skein at 10%": {}, "Skein at 100%": {}}
+    saved = json.loads(SAVED.read_text()) if SAVED.exists() else {}
+    measured = {name.partition(" at ")[0] for name in columns}
+    if any(name.startswith("Skein") for name in measured):  # A column never mixes two versions of Skein.
+        saved = {name: column for name, column in saved.items() if not name.startswith("Skein") or name.partition(" at ")[0] in measured}
     for name, column in columns.items():
         saved.setdefault(name, {}).update(column)
     SAVED.write_text(re.sub(r"\n {3,}|\n  (?=\})", "", json.dumps(saved, indent=1)) + "\n")  # One line per event.
@@ -72,7 +78,7 @@ def main() -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     args.datasets.mkdir(exist_ok=True)
     binary = program(args.server)
-    product = re.sub("^Skein.*", "Skein", server_name(binary))
+    product = server_name(binary)
     columns: dict[str, Column] = {}
     for percent in sorted(args.percent or [10, 100]):
         print(name := f"{product} at {percent}%", flush=True)

@@ -15,6 +15,7 @@ Samples = dict[str, list[float]]  # Microseconds per operation in each round, by
 
 
 class Results(TypedDict):
+    skein: str  # Its name and version.
     date: str
     machine: str
     rounds: int
@@ -90,5 +91,5 @@ def publish(results: Results, root: pathlib.Path) -> None:
         summary(workloads),
         *([markdown_table(["Where Skein is behind, in µs per operation", *names, "Ratio"], behind)] if behind else []),
         "![Skein's CPU time relative to the better peer, for each workload](workloads.svg)",
-        f"These results were measured on {results['date']} on {results['machine']}.\n"
+        f"These results were measured with {results['skein']} on {results['date']} on {results['machine']}.\n"
         f"Each ratio is the median of {results['rounds']} rounds, in which a sample lasts about {results['seconds']} s.")

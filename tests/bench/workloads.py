@@ -126,8 +126,8 @@ def main() -> None:
         if len(measured) < len(titles):
             sys.exit(f"{len(titles) - len(measured)} of {len(titles)} workloads failed")
     if args.publish:
-        text = json.dumps(Results(date=time.strftime("%Y-%m-%d"), machine=cpu_model(), rounds=args.rounds, seconds=args.seconds,
-                                  peers=list(peers), workloads=measured), indent=1)
+        text = json.dumps(Results(skein=server_name(binaries[SKEIN]), date=time.strftime("%Y-%m-%d"), machine=cpu_model(), rounds=args.rounds,
+                                  seconds=args.seconds, peers=list(peers), workloads=measured), indent=1)
         SAVED.write_text(re.sub(r"\n {3,}|\n  (?=\})", "", text) + "\n")  # One line per workload.
     if args.publish or args.report:
         publish(json.loads(SAVED.read_text()), REPOSITORY)
