@@ -142,6 +142,7 @@ integration_test(hostile/hostile_test 300 SERIAL)
 integration_test(hostile/stranger_replica_test 120)
 integration_test(hostile/stranger_test 120 SERIAL)
 
+integration_test(manual/command_list_test 30)
 integration_test(manual/guide_test 600)
 integration_test(manual/links_test 30 QUICK)
 integration_test(manual/production_test 180)

@@ -1,1 +1,1 @@
-"""The fault runner. run.py is its command, and docs/internals/fault-runner.md describes it."""
+"""The fault runner. run.py is its command, and README.md describes it."""

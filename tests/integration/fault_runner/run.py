@@ -5,7 +5,7 @@
   run.py random --deployments group --kinds blackout apply   options replace parts of the plan
   run.py random --replay cluster/snapshots kill:7 restore:3  a schedule as a failure prints it
 
-The seed determines the steps, but not the servers' timing. docs/internals/fault-runner.md has the details.
+The seed determines the steps, but not the servers' timing. README.md has the details.
 """
 
 import argparse

@@ -5,7 +5,7 @@
   run_audit.py redis --match crash-loop
   run_audit.py redis --cases sentinel/cache/host-shutdown/low-maxmemory@replica/17
 
-docs/internals/fault-runner.md has the details.
+README.md has the details.
 """
 
 import argparse
