@@ -2,6 +2,7 @@
 // writes it when SKEIN_WRITE_DOCS=1.
 #include <skein/config/directives.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -24,36 +25,30 @@ std::string bytes(std::uint64_t value) {
   return std::to_string(value);
 }
 
-std::string type_of(const Directive& row) {
+std::string integer(std::uint64_t value) {
+  if (value == INT32_MAX) return "2^31-1";
+  return value >= INT64_MAX ? bytes(value) : std::to_string(value);
+}
+
+// Returns nothing for booleans and free text, whose defaults and descriptions show the type.
+std::string values_of(const Directive& row) {
+  std::string words;
+  for (const auto word : row.words) words += (words.empty() ? "" : ", ") + std::string(word);
+  const std::string lowest =
+      row.lowest < 0 ? std::to_string(row.lowest) : bytes(static_cast<std::uint64_t>(row.lowest));
   switch (row.kind) {
-    case ValueKind::kBool: return "yes or no";
-    case ValueKind::kInteger: return "integer";
-    case ValueKind::kMemory: return "size";
-    case ValueKind::kMemoryOrPercent: return "size or percentage";
-    case ValueKind::kOctal: return "octal";
-    case ValueKind::kEnum: return "one of";
-    case ValueKind::kEnumBits: return "any of";
-    case ValueKind::kString: return "text";
-    case ValueKind::kSpecial: return row.is(kManyWords) ? "list" : "text";
+    case ValueKind::kInteger: return std::to_string(row.lowest) + ".." + integer(row.highest);
+    case ValueKind::kMemory: return "size " + lowest + ".." + bytes(row.highest);
+    case ValueKind::kMemoryOrPercent: return "size 0.." + bytes(row.highest) + ", or 0%..100%";
+    case ValueKind::kOctal: return "octal 0..777";
+    case ValueKind::kEnum: return words;
+    case ValueKind::kEnumBits: return "any of " + words;
+    case ValueKind::kSpecial: return row.is(kManyWords) ? "list" : "";
+    case ValueKind::kBool:
+    case ValueKind::kString:
     case ValueKind::kFileOnly: return "";
   }
   return "";
-}
-
-std::string range_of(const Directive& row) {
-  if (!row.words.empty()) {
-    std::string text;
-    for (const auto word : row.words) text += (text.empty() ? "" : ", ") + std::string(word);
-    return text;
-  }
-  if (row.kind == ValueKind::kOctal) return "0 to 777";
-  if (row.kind == ValueKind::kMemoryOrPercent) return "0 to " + bytes(row.highest) + ", or 0% to 100%";
-  if (row.highest == 0) return "";
-  if (row.kind == ValueKind::kMemory && row.lowest >= 0) {
-    return bytes(static_cast<std::uint64_t>(row.lowest)) + " to " + bytes(row.highest);
-  }
-  return std::to_string(row.lowest) + " to " +
-         (row.highest >= INT64_MAX ? bytes(row.highest) : std::to_string(row.highest));
 }
 
 std::string code(std::string_view text) { return text.empty() ? "" : "`" + std::string(text) + "`"; }
@@ -91,10 +86,10 @@ std::string remarks_of(const Directive& row) {
   return text;
 }
 
-std::string_view settable(const Directive& row) {
-  if (row.change == Change::kAtStartOnly) return "no";
-  if (row.is(kProtected)) return "protected";
-  return row.can_be_shared() ? "yes" : "node-local";
+std::string_view restriction_of(const Directive& row) {
+  if (row.change == Change::kAtStartOnly) return " Immutable.";
+  if (row.is(kProtected)) return " Protected.";
+  return row.can_be_shared() ? "" : " Node-local.";
 }
 
 std::string tables() {
@@ -102,22 +97,20 @@ std::string tables() {
   std::ostringstream out;
   out << kBegin;
   std::string_view group;
+  bool has_values = false;
   for (const auto& row : all_directives()) {
     if (row.group != group) {
       group = row.group;
+      has_values = std::ranges::any_of(all_directives(), [&](const Directive& other) {
+        return other.group == group && other.kind != ValueKind::kFileOnly;
+      });
       out << "\n### " << group << "\n\n"
-          << "| Directive | Description | Default | Values | `CONFIG SET` |\n|---|---|---|---|---|\n";
+          << (has_values ? "| Directive | Description | Default | Values |\n|---|---|---|---|\n"
+                         : "These directives are all immutable.\n\n| Directive | Description |\n|---|---|\n");
     }
-    const std::string range = range_of(row);
-    out << "| " << code(row.name) << " | " << descriptions[std::string(row.name)] << remarks_of(row) << " | "
-        << code(row.default_text) << " | " << type_of(row) << (range.empty() ? "" : ": ") << range << " | "
-        << settable(row) << " |\n";
-  }
-  out << "\n## Accepted, without effect yet\n\n"
-      << "Skein stores these directives and shows them in `CONFIG GET`, but they do not change its behavior. It logs a\n"
-      << "warning at startup if a non-default value asks for something that Skein does not do.\n\n";
-  for (const auto& row : all_directives()) {
-    if (row.standing == Standing::kAccepted) out << "- " << code(row.name) << "\n";
+    out << "| " << code(row.name) << " | " << descriptions[std::string(row.name)] << remarks_of(row);
+    if (has_values) out << restriction_of(row) << " | " << code(row.default_text) << " | " << values_of(row);
+    out << " |\n";
   }
   return out.str();
 }
