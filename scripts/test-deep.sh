@@ -307,7 +307,8 @@ deep_kubernetes() {
   build release skein-server
   build_release d17807b4
   build_release 55edf33c
-  export SKEIN_RELEASED=$root/build/releases/55edf33c/skein-server
+  build_release ee09a142
+  export SKEIN_RELEASED=$root/build/releases/55edf33c/skein-server SKEIN_LAST=$root/build/releases/ee09a142/skein-server
   export PATH=$tools/bin:$PATH SKEIN_SERVER=$root/build/release/bin/skein-server SKEIN_PREVIOUS=$root/build/releases/d17807b4/skein-server
   if ! hash etcd kube-apiserver kube-scheduler kube-controller-manager kubectl helm; then
     command -v micromamba >/dev/null || { echo "Put those programs or micromamba on the PATH."; return 1; }
@@ -316,14 +317,16 @@ deep_kubernetes() {
   run_unskipped packaging/chart_checks.py
   run_unskipped kubernetes/resize_checks.py
   rm -rf --one-file-system "$results/kubernetes"
-  awk -F '[ (]' '/^class / && $2 != "Operations" { print FILENAME, $2 }' $tests/*_test.py |
+  awk -F '[ (]' '/^class / && $2 !~ /Operations$/ { print FILENAME, $2 }' $tests/*_test.py |
     $tests/bed.py "$results/kubernetes" xargs -P 4 -L 1 /usr/bin/python3
 }
 
-# The release files, on minimal Debian 12 and 13 systems.
+# The release files, on minimal Debian 12 and 13 systems, and the production page from the tarball under systemd.
 deep_release() {
   scripts/release.sh
   /usr/bin/python3 tests/integration/packaging/release_test.py
+  run_unskipped manual/tarball_test.py Group
+  run_unskipped manual/tarball_test.py Cluster
 }
 
 # The README's two commands on minimal Debian 12 and 13 systems.

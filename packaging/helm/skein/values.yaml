@@ -22,11 +22,16 @@ image:
   repository: skein
   # The default is the chart's appVersion.
   tag: ""
+  # Such as sha256:0123... It takes precedence over the tag.
+  digest: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
+# global.storageClass is ignored, because an existing release cannot change its class. Use persistence.storageClass.
 global:
-  # The registry for an image.repository that names none.
+  # The registry for a repository that names none.
   imageRegistry: ""
+  # Names of Secrets, or objects with a `name`. They are added to imagePullSecrets.
+  imagePullSecrets: []
 
 auth:
   # With false, clients need no password.
@@ -52,6 +57,8 @@ tls:
   existingSecret: ""
   # With true, clients must present a certificate.
   authClients: false
+  # More DNS names and IP addresses for the generated certificate, for clients outside Kubernetes. Only the installation reads them.
+  extraNames: []
 
 # Directives, with their values as in a configuration file. A list repeats the directive, and null removes it.
 # A cluster or group also has the settings in files/production-*.conf. Directives with passwords are stored in a Secret.
@@ -63,6 +70,12 @@ config:
 configSecret: ""
 # More environment variables for the servers, as in a container's `env`. Except in passwords, `config` can refer to one as $(NAME).
 extraEnv: []
+# More volumes and containers for the servers' pods, as in a pod's spec. The volume with the server's files is named `data`.
+extraVolumes: []
+initContainers: []
+sidecars: []
+# More mounts for the server's container.
+extraVolumeMounts: []
 
 # Fixed.
 persistence:
@@ -84,6 +97,22 @@ jobResources:
 
 # The client Service, which lists only ready pods.
 service:
+  type: ClusterIP
+  annotations: {}
+
+# For a group: the Service <name>-primary, which leads through HAProxy to the primary, for clients without Sentinel support.
+primaryService:
+  enabled: false
+  image:
+    repository: haproxy
+    tag: "3.0"
+    digest: ""
+    pullPolicy: IfNotPresent
+  replicas: 2
+  resources:
+    requests: {cpu: 100m, memory: 128Mi}
+    limits: {memory: 512Mi}
+  # LoadBalancer and NodePort serve clients outside Kubernetes.
   type: ClusterIP
   annotations: {}
 
@@ -113,6 +142,8 @@ backup:
 
 # With `required`, a pod stays pending if it would spread the pods unevenly over the workers.
 spread: preferred
+# More constraints for the servers' pods, which are also the default labelSelector. One for kubernetes.io/hostname replaces `spread`.
+topologySpreadConstraints: []
 # The default prefers the zone that has the fewest pods of this release.
 affinity: {}
 nodeSelector: {}
@@ -125,6 +156,8 @@ jobAnnotations: {}
 jobLabels: {}
 # For all objects and pods, except for volume claims.
 commonLabels: {}
+# For all objects, except for pods and volume claims.
+commonAnnotations: {}
 # The pods need no permissions, and mount no token. The resize job does not use an account that the chart creates, because it can run earlier.
 serviceAccount:
   create: false
@@ -147,7 +180,7 @@ securityContext:
   capabilities: {drop: [ALL]}
 
 clusterDomain: cluster.local
-# How long cluster DNS and your clients together cache an address. With TLS, a new pod stays unready for this long. 0 turns that off.
+# How long cluster DNS and your clients together cache an address. With TLS or primaryService, a new pod stays unready for this long. 0 turns that off.
 dnsCacheSeconds: 30
 # The name of the StatefulSet, and the prefix of all other names. Do not change it, because that creates new, empty pods.
 fullnameOverride: ""

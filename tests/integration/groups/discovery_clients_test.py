@@ -16,47 +16,33 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Connection, free_port, wait_until  # noqa: E402
+from testbed import free_port, wait_until  # noqa: E402
+from testbed.counting_writer import CountingWriter, Endpoint, missing_writes  # noqa: E402
 from testbed.groups import Group  # noqa: E402
+from testbed.manual import indented_commands  # noqa: E402
 from testbed.packages import conda_package, debian_packages, node_packages  # noqa: E402
 from testbed.resp import Closed  # noqa: E402
 from testbed.sync import configure, pause  # noqa: E402
+from testbed.waiting import patience  # noqa: E402
 
 CLIENTS = {"redis-py": [sys.executable, "redis_py.py"], "redis-rb": ["ruby", "redis_rb.rb"],
            "ioredis": ["node", "node_clients.js", "ioredis"], "node-redis": ["node", "node_clients.js", "node-redis"]}
 PASSWORD = "only-for-data"
-HAPROXY = """
-global
-    maxconn 100
-listen skein
-    bind 127.0.0.1:{port}
-    timeout connect 1s
-    timeout client 1h
-    timeout server 1h
-    option httpchk GET /primary
-    default-server check inter 250ms fall 2 rise 1 on-marked-down shutdown-sessions
-"""
 
 
 class Clients(unittest.TestCase):
     def setUp(self):
-        debian_packages("haproxy", "ruby-redis")
+        debian_packages("ruby-redis")
         libraries = {"NODE_PATH": str(node_packages())}
         if os.environ.get("SKEIN_CURRENT_CLIENTS"):
             libraries = {"NODE_PATH": str(node_packages(("ioredis@6.2", "redis@6.4"), "node-current")),
                          "PYTHONPATH": str(conda_package("redis-py", "7.4.0"))}
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="skein-clients-")))
-        self.group = Group(password=PASSWORD)
-        for server in self.group.servers:
-            server.options["metrics-port"] = free_port()
-        self.enterContext(self.group)
+        self.group = self.enterContext(Group(password=PASSWORD))
         # The first address is the primary's, so that the clients lose their discovery node with it.
         sentinels = [{"host": each.host, "port": each.options["group-discovery-port"]} for each in (self.group.primary, *self.group.replicas)]
         environment = os.environ | libraries | {"SENTINELS": json.dumps(sentinels), "PASSWORD": PASSWORD}
-        self.proxy_port = free_port()
-        (self.folder / "haproxy.cfg").write_text(HAPROXY.format(port=self.proxy_port) + "".join(
-            f"    server node{each.port} {each.address} port {each.options['metrics-port']}\n" for each in self.group.servers))
-        for name, words in (CLIENTS | {"haproxy": ["/usr/sbin/haproxy", "-f", self.folder / "haproxy.cfg"]}).items():
+        for name, words in CLIENTS.items():
             with open(self.folder / f"{name}.log", "w") as log:
                 process = subprocess.Popen(words, cwd=pathlib.Path(__file__).parent / "clients", env=environment, stdout=log, stderr=log)
             self.addCleanup(process.wait)
@@ -69,15 +55,12 @@ class Clients(unittest.TestCase):
             with contextlib.suppress(Closed):
                 return next((each for each in candidates if each.info("cluster")["group_role"] == "primary"), None)
 
-        names = [*CLIENTS, "haproxy"]
+        names = list(CLIENTS)
         primary = wait_until(find_primary, 30)
         begun, delays = time.monotonic(), {}
         primary.ask("DEL", *names)
 
         def have_all_written():
-            with contextlib.suppress(Closed, OSError), Connection(self.proxy_port, timeout=1) as client:
-                client.request("AUTH", PASSWORD)
-                client.request("INCR", "haproxy")
             for name, (_, count) in zip(names, primary.ask("MGET", *names)):
                 if count:
                     delays.setdefault(name, round(time.monotonic() - begun, 1))
@@ -105,6 +88,67 @@ class Clients(unittest.TestCase):
         pause(self.group.primary)
         configure(self.group.replicas, "cluster-node-timeout", 3000)
         self.expect_writes("freeze", self.group.replicas)
+
+
+class Haproxy(unittest.TestCase):
+    """A client that knows one address, and never times out, writes through the guide's example."""
+
+    NODE_TIMEOUT = 5
+
+    def setUp(self):
+        debian_packages("haproxy")
+        self.group = Group(password=PASSWORD, cluster_node_timeout=1000 * self.NODE_TIMEOUT, min_sync_replicas=1, enable_debug_command="yes")
+        self.endpoint = Endpoint("127.0.0.1", [PASSWORD], timeout=patience(60), port=free_port())
+        example = indented_commands("clients", "Use one address").replace("bind :6379", f"bind 127.0.0.1:{self.endpoint.port}")
+        for number, server in enumerate(self.group.servers, 1):
+            server.options["metrics-port"] = free_port()
+            example = example.replace(f"10.0.0.{number}:6379", f"{server.address} port {server.options['metrics-port']}")
+        self.assertNotIn("10.0.0.", example)
+        self.enterContext(self.group)
+        file = self.enterContext(tempfile.NamedTemporaryFile("w"))
+        # The haproxy.cfg of Debian's package has this default.
+        print("global\n    maxconn 100\ndefaults\n    mode http\n" + example, file=file, flush=True)
+        proxy = self.enterContext(subprocess.Popen(["/usr/sbin/haproxy", "-db", "-f", file.name]))
+        self.writer = CountingWriter(self.endpoint, interval=0.01)
+        self.addCleanup(self.writer.stop)
+        self.addCleanup(proxy.kill)
+        self.writer.start()
+        self.writer.wait_for_all_keys()
+
+    @contextlib.contextmanager
+    def failover(self, event, limit=0):
+        """Yields the primary for the caller to disturb. Writes must then pause for less than `limit` plus one second."""
+        primary = self.group.wait_healthy()
+        self.writer.wait_for_all_keys()
+        self.writer.longest_pause = 0
+        yield primary
+
+        def has_new_primary():
+            with contextlib.suppress(Closed):
+                return any(each.info("cluster")["group_role"] == "primary" for each in self.group.replicas)
+
+        wait_until(has_new_primary, 30)
+        self.writer.wait_for_all_keys()
+        print(f"Writes through HAProxy paused for {self.writer.longest_pause:.2f} s at the {event}")
+        self.assertLess(self.writer.longest_pause, limit + patience(1), event)
+        self.assertEqual([], missing_writes(self.endpoint, list(self.writer.acknowledged)), event)
+
+    def test_a_kill_a_manual_failover_and_a_shutdown(self):
+        with self.failover("kill") as primary:
+            primary.kill()
+        primary.start()
+        with self.failover("manual failover"):
+            self.group.replicas[0].ask("CLUSTER", "FAILOVER")
+        with self.failover("shutdown") as primary:
+            primary.process.terminate()
+
+    def test_a_frozen_primary(self):
+        with self.failover("freeze", self.NODE_TIMEOUT) as primary:
+            pause(primary)
+
+    def test_a_slow_command_closes_no_connection(self):
+        with self.endpoint.connect() as client:
+            self.assertEqual([b"OK", b"PONG"], [client.ask("DEBUG", "SLEEP", 1.2), client.ask("PING")])
 
 
 if __name__ == "__main__":

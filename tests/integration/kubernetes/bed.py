@@ -6,8 +6,8 @@
 DIRECTORY must not exist. It gets the kubeconfig and the volumes, and keeps the logs afterwards. Without a command, the bed creates three
 workers and runs until it is interrupted; use it with `DIRECTORY/enter kubectl get pods`.
 
-The image `skein` has the server under test, also with the chart's tag. `skein:previous` has SKEIN_PREVIOUS (0.1.0) and
-`skein:released` has SKEIN_RELEASED (0.2.0), if those are set.
+The image `skein` has the server under test, also with the chart's tag. `skein:previous` has SKEIN_PREVIOUS (0.1.0),
+`skein:released` has SKEIN_RELEASED (0.2.0) and `skein:last` has SKEIN_LAST (0.3.0), if those are set. The proxy's image has Debian's HAProxy.
 """
 
 import contextlib
@@ -29,8 +29,10 @@ import images  # noqa: E402
 from control_plane import PROGRAMS, add_workers, start_control_plane  # noqa: E402
 from kubelet import Kubelet  # noqa: E402
 from network import Network, resolv_conf  # noqa: E402
+from testbed.charts import CHART  # noqa: E402
 from testbed.debian import run  # noqa: E402
 from testbed.namespaces import run_on_hosts  # noqa: E402
+from testbed.packages import debian_packages  # noqa: E402
 from testbed.servers import REPOSITORY, server_binary  # noqa: E402
 
 
@@ -52,7 +54,9 @@ def add_images(folder):
     images.add_image(folder, "skein", server_binary())
     for chart in REPOSITORY.glob("packaging/helm/*/Chart.yaml"):
         images.image_path(folder, f"skein:{yaml.safe_load(chart.read_text())['appVersion']}").symlink_to("skein:latest")
-    for tag in ("previous", "released"):
+    proxy = yaml.safe_load((CHART / "values.yaml").read_text())["primaryService"]["image"]
+    images.add_haproxy(folder, f"{proxy['repository']}:{proxy['tag']}")
+    for tag in ("previous", "released", "last"):
         if server := os.environ.get(f"SKEIN_{tag.upper()}"):
             images.add_image(folder, f"skein:{tag}", server)
 
@@ -114,4 +118,5 @@ if __name__ == "__main__":
         sys.exit(__doc__)
     if missing := [name for name in PROGRAMS if not shutil.which(name)]:
         sys.exit(f"These programs are not on the PATH: {' '.join(missing)}")
+    debian_packages("haproxy")
     sys.exit(run_on_hosts(0, main))

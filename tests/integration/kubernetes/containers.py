@@ -101,6 +101,7 @@ class Container:
                                              stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
         wait_until(started.exists, 60, f"the mounts of the container with the log {self.log}")
         self._pid = run("pgrep", "--parent", self._process.pid, check=False).strip()  # It is empty if the command has already exited.
+        (self._folder / "pid").write_text(self._pid)
         enter = ["nsenter", "--mount", "--uts", "--net", "--pid", "--root", f"--target={self._pid}", *prefix]
         (self._folder / "exec").write_text(f'exec {shlex.join(enter)} "$@"\n')
 

@@ -10,7 +10,7 @@ from testbed import wait_until
 from testbed.tls import Authority
 
 PROGRAMS = ("etcd", "kube-apiserver", "kube-scheduler", "kube-controller-manager", "kubectl", "helm")
-CONTROLLERS = ("statefulset,job,cronjob,ttl-after-finished,disruption,endpointslice,serviceaccount,root-ca-cert-publisher,"
+CONTROLLERS = ("statefulset,deployment,replicaset,job,cronjob,ttl-after-finished,disruption,endpointslice,serviceaccount,root-ca-cert-publisher,"
                "persistentvolume-binder,pvc-protection,pv-protection,garbagecollector,namespace")
 API_SERVICE = "10.96.0.1"
 KUBELET_PORT = 10250

@@ -49,7 +49,7 @@ class DeploymentTest(unittest.TestCase):
     def setUp(self):
         self.assertIn("SKEIN_KUBERNETES_BED", list(os.environ), "run this test through bed.py")
         bed = pathlib.Path(os.environ["SKEIN_KUBERNETES_BED"])
-        self.api, self.namespace = Api(bed), f"{type(self).__name__.lower()}-{secrets.token_hex(2)}"
+        self.bed, self.api, self.namespace = bed, Api(bed), f"{type(self).__name__.lower()}-{secrets.token_hex(2)}"
         self.folder = bed / "logs" / self.namespace
         self.folder.mkdir()
         self._options = f"--kubeconfig={bed}/kubeconfig", f"--namespace={self.namespace}"
@@ -59,7 +59,7 @@ class DeploymentTest(unittest.TestCase):
 
     def remove_pods(self):
         (self.folder / "final-state.txt").write_text(self.kubectl("get", "pods,jobs,events", "--output=wide"))
-        self.kubectl("delete", "statefulsets,cronjobs,jobs,pods", "--all", "--force", "--wait=false")
+        self.kubectl("delete", "statefulsets,deployments,cronjobs,jobs,pods", "--all", "--force", "--wait=false")
 
     def kubectl(self, *words):
         return run("kubectl", *self._options, *words)
@@ -89,12 +89,23 @@ class DeploymentTest(unittest.TestCase):
         self.writer.start()
         self.addCleanup(self.writer.stop)
 
-    def pods(self):
+    def pods(self, name="skein"):
         pods = self.api.list("pods", self.namespace)
-        return {pod["metadata"]["name"]: pod for pod in pods if pod["metadata"].get("labels", {}).get("app.kubernetes.io/name") == "skein"}
+        return {pod["metadata"]["name"]: pod for pod in pods if pod["metadata"].get("labels", {}).get("app.kubernetes.io/name") == name}
 
-    def pod_uids(self):
-        return {pod["metadata"]["uid"] for pod in self.pods().values()}
+    def pod_uids(self, name="skein"):
+        return {pod["metadata"]["uid"] for pod in self.pods(name).values()}
+
+    def _server_folder(self, pod):
+        return self.bed / "pods" / pod["metadata"]["uid"] / "containers/skein"
+
+    def signal_server(self, pod, number):
+        """Sends a signal to the server of a pod, without Kubernetes knowing."""
+        os.kill(int((self._server_folder(pod) / "pid").read_text()), number)
+
+    def inside(self, pod):
+        """Returns the prefix that runs a command in the server's container."""
+        return "sh", self._server_folder(pod) / "exec"
 
     def ask(self, pod, *words):
         host = f"{pod['metadata']['name']}.skein.{self.namespace}.svc.cluster.local" if self.endpoint.tls else pod["status"]["podIP"]
@@ -140,10 +151,10 @@ class DeploymentTest(unittest.TestCase):
             findings = json.loads(self.ask(pod, "CLUSTER", "DOCTOR", "JSON"))["findings"]
             self.assertFalse([each for each in findings if each["severity"] != "notice"], name)
 
-    def verify(self, step, pause=None, keeps_data=True):
-        """Waits for the rollout. Checks that no container has crashed, that no key was unwritable for long, and that no write is lost."""
+    def verify(self, step, pause=None, keeps_data=True, crashed=()):
+        """Waits for the rollout. Checks that only the pods in `crashed` have crashed, that no key was unwritable for long, and that no write is lost."""
         eventually(self.assert_rolled_out)
-        self.assertEqual([], [name for name, pod in self.pods().items() if pod["status"]["containerStatuses"][0]["restartCount"]], step)
+        self.assertCountEqual(crashed, [name for name, pod in self.pods().items() if pod["status"]["containerStatuses"][0]["restartCount"]], step)
         self.writer.wait_for_all_keys()
         numbers = list(self.writer.acknowledged)
         missing = missing_writes(self.endpoint, numbers)

@@ -45,6 +45,12 @@ def image_path(bed, image):
     return bed / "images" / (name if ":" in name else f"{name}:latest")
 
 
+def add_haproxy(bed, image):
+    """Debian's HAProxy stands in for the official image."""
+    image_path(bed, image).mkdir(parents=True)
+    shutil.copy("/usr/sbin/haproxy", image_path(bed, image))
+
+
 def add_image(bed, image, server):
     programs = image_path(bed, image)
     programs.mkdir(parents=True)

@@ -262,6 +262,22 @@ class Values(Operations):
         primaries = eventually(lambda: [Endpoint(host, [], group="mymaster").first_host() for host in re.findall(r"(\S+):26379", notes)])
         self.assertEqual([self.endpoint.first_host()] * 4, primaries)
 
+    def test_extra_containers_volumes_and_constraints(self):
+        restricted = {"image": "skein", "securityContext": {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}},
+                      "volumeMounts": [{"name": "shared", "mountPath": "/shared"}]}
+        (self.folder / "values.json").write_text(json.dumps({
+            "mode": "group", "extraVolumes": [{"name": "shared", "emptyDir": {}}], "extraVolumeMounts": restricted["volumeMounts"],
+            "initContainers": [restricted | {"name": "prepare", "command": ["sh", "-c", "echo hz 19 >/shared/more.conf"]}],
+            "sidecars": [restricted | {"name": "watch", "command": ["bash", "-c", "trap exit TERM; cat /shared/more.conf; sleep infinity & wait"]}],
+            "topologySpreadConstraints": [{"maxSkew": 1, "topologyKey": "kubernetes.io/hostname", "whenUnsatisfiable": "DoNotSchedule"}],
+            "config": {"include": "/shared/more.conf"}, "commonAnnotations": {"team": "a"}, "global": {"imagePullSecrets": ["registry"]}}))
+        self.helm("install", "skein", CHART, "--wait", TIMEOUT, "--values", self.folder / "values.json")
+        self.start_writer(self.endpoint_of(group="mymaster"))
+        self.verify("install")
+        self.assertEqual({"19"}, self.setting("hz"))
+        self.assertEqual("hz 19\n", self.kubectl("logs", "skein-0", "--container=watch"))
+        self.assertCountEqual(self.workers, [pod["spec"]["nodeName"] for pod in self.pods().values()])
+
 
 class ReleasedChart(Operations):
     def test_upgrade_from_0_2_0_and_rollback(self):

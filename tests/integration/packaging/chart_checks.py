@@ -17,10 +17,12 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Server, server_binary  # noqa: E402
 from testbed.charts import CHART, released_chart  # noqa: E402
+from testbed.packages import debian_packages  # noqa: E402
 from testbed.production import safety_settings  # noqa: E402
 from testbed.servers import REPOSITORY  # noqa: E402
 
 EVERYTHING = "tls.enabled=true,backup.enabled=true,backup.claimName=b,alerts.enabled=true,serviceMonitor.enabled=true,networkPolicy.enabled=true"
+PROXY = "mode=group,primaryService.enabled=true"
 
 
 def run(*words, **options):
@@ -36,6 +38,12 @@ def render(settings="", values="", chart=CHART):
     done = template(settings, values, chart)
     assert done.returncode == 0, done.stderr
     return {each["kind"] + each["metadata"]["name"].removeprefix("cart-skein"): each for each in yaml.safe_load_all(done.stdout) if each}
+
+
+def warnings(settings, values=""):
+    done = run("helm", "install", "cart", CHART, "--dry-run=client", "--set=allowRandomSecrets=true", "--set", settings, "--values", "-", input=values)
+    assert done.returncode == 0, done.stderr
+    return re.findall(r"^WARNING: (.*)", done.stdout.partition("\nNOTES:")[2], re.MULTILINE)
 
 
 def pod(objects, kind="StatefulSet"):
@@ -59,6 +67,7 @@ class Chart(unittest.TestCase):
 
     def test_passes_the_linter(self):
         self.assert_succeeds("helm", "lint", "--strict", CHART, "--set", EVERYTHING)
+        self.assert_succeeds("helm", "lint", "--strict", CHART, "--set", f"{EVERYTHING},{PROXY}")
 
     def test_the_plain_manifest_is_current(self):
         self.assert_succeeds(REPOSITORY / "scripts/generate-manifest.sh", "--check")
@@ -90,11 +99,12 @@ class Chart(unittest.TestCase):
                                    "image.tag=0.2.0": None}.items():
             self.assertEqual(expected, directives(render(f"persistence.enabled=false,{settings}")).get("cluster-replace-by-hostname"), settings)
 
-    def test_a_new_pod_waits_for_dns_caches_only_if_clients_are_given_names(self):
+    def test_a_new_pod_waits_for_dns_caches_only_if_clients_or_the_proxy_use_names(self):
         for settings, expected in {
             "": (32, "no"), "dnsCacheSeconds=60": (62, "no"), "dnsCacheSeconds=0": (None, "yes"),
             "mode=group": (32, None), "mode=single": (None, None), "config.cluster-quorum=primaries": (32, "yes"),
             "config.cluster-preferred-endpoint-type=ip": (None, "yes"), "tls.enabled=false,tls.existingSecret=": (None, "yes"),
+            f"{PROXY},tls.enabled=false,tls.existingSecret=": (32, None), "mode=group,tls.enabled=false,tls.existingSecret=": (None, None),
         }.items():
             objects = render(f"tls.enabled=true,tls.existingSecret=a,{settings}")
             delay = container(objects)["readinessProbe"].get("initialDelaySeconds")
@@ -123,6 +133,86 @@ class Chart(unittest.TestCase):
                         self.assertEqual(each["spec"][field], after[name]["spec"][field])
                 for name in "min-sync-replicas", "appendfsync":
                     self.assertEqual(directives(before).get(name), directives(after).get(name))
+
+    def test_an_upgrade_from_0_3_0_changes_no_pod_or_claim_and_may_reuse_its_values(self):
+        with tempfile.TemporaryDirectory() as folder:
+            old, reusing = released_chart(folder, "ee09a142"), shutil.copytree(CHART, f"{folder}/reusing")
+            shutil.copy(old / "values.yaml", reusing)
+            settings = f"{EVERYTHING},auth.password=a,auth.internalSecret=b,tls.existingSecret=c,image.tag=v,global.storageClass=fast"
+            for mode in "cluster", "group", "single":
+                after = render(f"mode={mode},{settings},commonAnnotations.team=a", chart=reusing)
+                self.assertEqual(render(f"mode={mode},{settings}", chart=old)["StatefulSet"]["spec"], after["StatefulSet"]["spec"])
+            for more in "", ",primaryService.image.tag=v,primaryService.replicas=3":
+                self.assertEqual(render(f"{PROXY},{settings}{more}"), render(f"{PROXY},{settings}{more}", chart=reusing))
+
+    def test_haproxy_accepts_its_configuration(self):
+        debian_packages("haproxy")
+        for settings, address, clients in ("group.size=5", "10.0.0.1", 10000), ("group.size=5,tls.enabled=true,config.maxclients=70", "fd00::1", 70):
+            config = render(f"{PROXY},{settings}")["ConfigMap-primary"]["data"]["haproxy.cfg"]
+            self.assertEqual([f"cart-skein-{number}.cart-skein.shop.svc.cluster.local:6379" for number in range(5)], re.findall(r" server \S+ (\S+:.*)", config))
+            self.assertIn(f"maxconn {clients}\n", config)
+            with tempfile.NamedTemporaryFile("w") as file:
+                print(config, file=file, flush=True)
+                self.assert_succeeds("/usr/sbin/haproxy", "-c", "-dW", "-f", file.name, env={"POD_IP": address})
+
+    def test_the_proxy_has_its_own_label_and_restarts_only_for_its_own_settings(self):
+        objects = render(f"{PROXY},primaryService.type=LoadBalancer,primaryService.annotations.scheme=internal")
+        proxy, service = pod(objects, "Deployment-primary"), objects["Service-primary"]
+        self.assertEqual(("LoadBalancer", {"scheme": "internal"}), (service["spec"]["type"], service["metadata"]["annotations"]))
+        self.assertEqual(service["spec"]["selector"], proxy["metadata"]["labels"])
+        self.assertEqual(service["spec"]["selector"], objects["PodDisruptionBudget-primary"]["spec"]["selector"]["matchLabels"])
+        self.assertNotEqual(service["spec"]["selector"], objects["Service"]["spec"]["selector"])
+        self.assertEqual(proxy, pod(render(f"{PROXY},image.tag=v,auth.password=a,config.hz=20"), "Deployment-primary"))
+        self.assertNotEqual(proxy, pod(render(f"{PROXY},config.maxclients=70"), "Deployment-primary"))
+        self.assertEqual([], [name for name in render(f"mode=group,{EVERYTHING}") if name.endswith("-primary")])
+
+    def test_the_certificate_of_a_group_has_the_proxy_and_extra_names(self):
+        secret = render("mode=group,tls.enabled=true,tls.extraNames={redis.example.test,192.0.2.1}")["Secret-tls"]
+        names = self.assert_succeeds("openssl", "x509", "-noout", "-ext", "subjectAltName", input=base64.b64decode(secret["data"]["tls.crt"]).decode())
+        self.assertLessEqual({"DNS:cart-skein-primary", "DNS:cart-skein-primary.shop.svc.cluster.local", "DNS:cart-skein-client",
+                              "DNS:redis.example.test", "IP Address:192.0.2.1", "IP Address:127.0.0.1"}, set(re.split(r"[,\n] *", names)))
+
+    def test_digests_the_registry_and_pull_secrets_apply_to_all_pods(self):
+        first, second = (f"sha256:{digit * 64}" for digit in "ab")
+        objects = render(f"{PROXY},{EVERYTHING},image.tag=v,image.digest={first},primaryService.image.tag=w,primaryService.image.digest={second}",
+                         "{imagePullSecrets: [{name: a}], global: {imageRegistry: m.test, imagePullSecrets: [b, {name: c}, a]}}")
+        pods = [each["spec"] for each in (pod(objects), pod(objects["CronJob-backup"]["spec"], "jobTemplate"), pod(objects, "Deployment-primary"))]
+        self.assertEqual([f"m.test/skein:v@{first}"] * 2 + [f"m.test/haproxy:w@{second}"], [each["containers"][0]["image"] for each in pods])
+        self.assertEqual([[{"name": name} for name in "abc"]] * 3, [each["imagePullSecrets"] for each in pods])
+        self.assertEqual([{"name": "a"}], pod(render("global.imagePullSecrets=a"))["spec"]["imagePullSecrets"])
+
+    def test_common_annotations_are_on_all_objects_and_yield_to_specific_ones(self):
+        for mode in "mode=cluster", PROXY:
+            objects = render(f"{mode},{EVERYTHING},serviceAccount.create=true,service.annotations.team=b", "commonAnnotations: {team: a, helm.sh/hook: test}")
+            self.assertEqual(["Service-client"], [name for name, each in objects.items() if each["metadata"]["annotations"]["team"] != "a"])
+            self.assertNotIn("test", [each["metadata"]["annotations"]["helm.sh/hook"] for name, each in objects.items() if name.startswith("Job")])
+
+    def test_extra_volumes_and_containers(self):
+        values = "{extraVolumes: [{name: v}], extraVolumeMounts: [{name: v, mountPath: /v}], initContainers: [{name: i}], sidecars: [{name: s}]}"
+        spec = pod(render("persistence.enabled=false", values))["spec"]
+        self.assertEqual([["i"], ["skein", "s"], ["auth", "internal", "chart", "v", "data"]],
+                         [[each["name"] for each in spec[field]] for field in ("initContainers", "containers", "volumes")])
+        self.assertIn({"name": "v", "mountPath": "/v"}, spec["containers"][0]["volumeMounts"])
+
+    def test_spread_constraints_replace_only_the_one_with_their_key(self):
+        def constraints(key, more=""):
+            values = f"topologySpreadConstraints: [{{maxSkew: 2, topologyKey: {key}, whenUnsatisfiable: DoNotSchedule, {more}}}]"
+            return [(each["maxSkew"], each["labelSelector"]) for each in pod(render("", values))["spec"]["topologySpreadConstraints"]]
+
+        own = {"matchLabels": {"app.kubernetes.io/name": "cart-skein"}}
+        self.assertEqual([(2, own), (1, own)], constraints("rack"))
+        self.assertEqual([(2, {"matchLabels": {"a": "b"}})], constraints("kubernetes.io/hostname", "labelSelector: {matchLabels: {a: b}}"))
+
+    def test_warns_of_an_ignored_storage_class(self):
+        self.assertRegex("".join(warnings("global.storageClass=fast")), "^global.storageClass is ignored")
+        for settings in "", "global.storageClass=fast,persistence.storageClass=fast", "global.storageClass=fast,persistence.enabled=false":
+            self.assertEqual([], warnings(settings), settings)
+
+    def test_warns_of_a_maxmemory_that_reaches_the_limit(self):
+        for maxmemory, limit, expected in (("3gb", "2Gi", 1), ("2GB", "2Gi", 1), ("2g", "2Gi", 0), ("1gb", "1G", 1), ("1500mb", "1.5Gi", 0), ("1600mb", "1.5Gi", 1),
+                                           (3000000000, "2Gi", 1), ("1gb", 500000000, 1), ("9gb", "null", 0), ("null", "2Gi", 0), ("$(SIZE)", "2Gi", 0)):
+            found = warnings("", f"{{config: {{maxmemory: {maxmemory}}}, resources: {{limits: {{memory: {limit}}}}}}}")
+            self.assertEqual(["config.maxmemory"] * expected, [each.split()[0] for each in found], (maxmemory, limit))
 
     def test_passwords_in_config_appear_only_in_a_secret(self):
         values = r"config: {user: ['a on >hidden$$1', 'b on >hidden2'], tls-key-file-pass: '#hidden\', tls-client-key-file-pass: 12345678}"
@@ -195,6 +285,8 @@ class Chart(unittest.TestCase):
         rules = render("networkPolicy.enabled=true", "networkPolicy: {clients: [], metrics: []}")["NetworkPolicy"]["spec"]["ingress"]
         self.assertEqual([[{"podSelector": {"matchLabels": {"app.kubernetes.io/name": name}}}] for name in ("cart-skein", "cart-skein-job")],
                          [rule["from"] for rule in rules])
+        policy = render(f"{PROXY},networkPolicy.enabled=true", "networkPolicy: {clients: []}")["NetworkPolicy-primary"]["spec"]
+        self.assertEqual((["Ingress"], None), (policy["policyTypes"], policy.get("ingress")))
 
     def test_the_alerts_are_the_shipped_ones_for_this_release(self):
         spec = render("alerts.enabled=true")["PrometheusRule"]["spec"]
@@ -219,7 +311,9 @@ class Chart(unittest.TestCase):
             "extraEnv[0].name=A,config.user=app on >$(A)": "would not be expanded", r"commonLabels.app\.kubernetes\.io/name=a": "selects the pods",
             "allowRandomSecrets=false,auth.existingSecret=a": "Set auth.internalSecret;",
             "allowRandomSecrets=false,auth.internalSecret=a,tls.enabled=true": "Set auth.existingSecret and tls.existingSecret;",
-            "fullnameOverride=" + "x" * 46: "at most 45",
+            "fullnameOverride=" + "x" * 46: "at most 45", "primaryService.enabled=true": "needs mode=group",
+            "mode=single,primaryService.enabled=true": "needs mode=group", f"{PROXY},primaryService.replicas=0": "replicas",
+            "image.digest=abc": "digest", "tls.extraNames={a}": "needs tls.enabled", "extraVolumes[0].name=data": "the chart uses it",
         }.items():
             with self.subTest(settings):
                 done = template(settings)

@@ -19,12 +19,12 @@ class Refused(OSError):
 class Endpoint:
     """The settings that an application is given. A test changes `passwords` while clients run, and they try each one."""
 
-    def __init__(self, host, passwords, tls=None, group=None, timeout=3):
-        self.host, self.passwords, self.tls, self.group, self.timeout = host, passwords, tls, group, timeout
+    def __init__(self, host, passwords, tls=None, group=None, timeout=3, port=6379):
+        self.host, self.passwords, self.tls, self.group, self.timeout, self.port = host, passwords, tls, group, timeout, port
 
-    def connect(self, host=None, port=6379):
+    def connect(self, host=None, port=None):
         """With TLS, it verifies that the certificate has the name of the host."""
-        connection = Connection(port, host or self.host, timeout=self.timeout)
+        connection = Connection(port or self.port, host or self.host, timeout=self.timeout)
         try:
             if self.tls:
                 connection.socket = self.tls.wrap_socket(connection.socket, server_hostname=host or self.host)
@@ -92,9 +92,10 @@ class CountingWriter(threading.Thread):
         self._first = first
         self.acknowledged, self.errors = [], collections.Counter()
         self.longest_outage = 0  # The seconds from a key's failed write to its next successful one.
+        self.longest_pause = 0  # The seconds between two successful writes to any keys.
 
     def run(self):
-        failing_since = {}
+        failing_since, last_success = {}, None
         for number in itertools.count(self._first):
             key = KEYS[number % len(KEYS)]
             if self._stopping.wait(self._interval):
@@ -106,8 +107,10 @@ class CountingWriter(threading.Thread):
                 self.errors[str(error) if isinstance(error, Refused) else type(error).__name__] += 1
                 failing_since.setdefault(key, begun)
                 continue
+            now = time.monotonic()
+            self.longest_pause, last_success = max(self.longest_pause, now - (last_success or now)), now
             self.acknowledged.append(number)
-            self.longest_outage = max(self.longest_outage, time.monotonic() - failing_since.pop(key, begun))
+            self.longest_outage = max(self.longest_outage, now - failing_since.pop(key, begun))
         self._client.close()
 
     def wait_for_all_keys(self):

@@ -35,10 +35,10 @@ include: /etc/skein/config/*.conf
 {{- omit $directives "cluster-enabled" "group-name" "group-discovery-port" "protected-mode" "cluster-bus-port-protected-mode" "appendonly" | toYaml }}
 {{- end }}
 
-{{/* The seconds for which clients may still be sent to a new pod's old address. It is empty unless they are given DNS names. */}}
+{{/* The seconds for which clients may still be sent to a new pod's old address. It is empty unless they or the proxy use DNS names. */}}
 {{- define "skein.staleNameSeconds" }}
 {{- $type := dig "cluster-preferred-endpoint-type" (ternary "hostname" "ip" .Values.tls.enabled) (.Values.config | default dict) }}
-{{- if and (ne .Values.mode "single") (eq (toString $type) "hostname") }}
+{{- if or (include "skein.hasProxy" .) (and (ne .Values.mode "single") (eq (toString $type) "hostname")) }}
 {{- ternary .Values.dnsCacheSeconds 30 (hasKey .Values "dnsCacheSeconds") | default "" }}
 {{- end }}
 {{- end }}
@@ -50,7 +50,7 @@ shutdown-timeout: {{ div (mul .Values.terminationGracePeriodSeconds 4) 5 }}
 {{- /* Skein 0.1.0 tells workers apart only by this directive. */}}
 availability-zone: {{ ternary "$(NODE_NAME)" "$(ZONE)" .Values.plainManifest }}
 {{- if not .Values.auth.enabled }}
-metrics-hosts: {{ include "skein.serviceNames" . }}
+metrics-hosts: {{ include "skein.serviceNames" (list . "" "-client") }}
 {{- end }}
 {{- if ne .Values.mode "single" }}
 cluster-host-name: $(NODE_NAME)

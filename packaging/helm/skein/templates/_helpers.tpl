@@ -23,7 +23,7 @@ serviceAccountName: {{ quote . }}
 serviceAccount: {{ quote . }}
 {{- end }}
 
-{{/* Takes a list of label maps, and merges them. The last one takes precedence. */}}
+{{/* Takes a list of maps of labels or annotations, and merges them. The last one takes precedence. */}}
 {{- define "skein.labels" }}
 {{- $labels := dict }}
 {{- range . }}{{ range $key, $value := . }}{{ $_ := set $labels $key $value }}{{ end }}{{ end }}
@@ -35,12 +35,14 @@ serviceAccount: {{ quote . }}
 {{ include "skein.name" . }}.{{ ternary "$(POD_NAMESPACE)" .Release.Namespace .Values.plainManifest }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
 
-{{/* The DNS names of both Services, separated by spaces. */}}
+{{/* The DNS names of Services, separated by spaces. Takes the root context and the suffixes of their names. */}}
 {{- define "skein.serviceNames" }}
+{{- $root := first . }}
 {{- $names := list }}
-{{- range list (include "skein.name" .) (print (include "skein.name" .) "-client") }}
-{{- $long := print . "." $.Release.Namespace }}
-{{- $names = concat $names (list . $long (print $long ".svc") (print $long ".svc." $.Values.clusterDomain)) }}
+{{- range rest . }}
+{{- $short := print (include "skein.name" $root) . }}
+{{- $long := print $short "." $root.Release.Namespace }}
+{{- $names = concat $names (list $short $long (print $long ".svc") (print $long ".svc." $root.Values.clusterDomain)) }}
 {{- end }}
 {{- join " " $names }}
 {{- end }}
@@ -58,9 +60,10 @@ app.kubernetes.io/name: {{ include "skein.name" . }}
 {{ include "skein.selector" . }}-job
 {{- end }}
 
-{{/* The name, namespace and labels of an object. Takes the root context, the suffix of the name and optionally more labels. */}}
+{{/* The metadata of an object. Takes the root context, the suffix of the name, and optionally a map with more `labels` and `annotations`. */}}
 {{- define "skein.metadata" }}
 {{- $root := first . }}
+{{- $more := slice . 2 | first | default dict }}
   name: {{ include "skein.name" $root }}{{ index . 1 }}
   {{- if not $root.Values.plainManifest }}
   namespace: {{ quote $root.Release.Namespace }}
@@ -71,31 +74,73 @@ app.kubernetes.io/name: {{ include "skein.name" . }}
     {{- $_ := set $own "app.kubernetes.io/version" $root.Chart.AppVersion }}
     {{- $_ := set $own "app.kubernetes.io/managed-by" $root.Release.Service }}
   {{- end }}
-  labels: {{- include "skein.labels" (concat (list $root.Values.commonLabels $own) (slice . 2)) | nindent 4 }}
+  labels: {{- include "skein.labels" (list $root.Values.commonLabels $own $more.labels) | nindent 4 }}
+  {{- if or $root.Values.commonAnnotations $more.annotations }}
+  annotations: {{- include "skein.labels" (list $root.Values.commonAnnotations $more.annotations) | nindent 4 }}
+  {{- end }}
 {{- end }}
 
-{{/* The fields that the pods of servers and jobs have in common. */}}
+{{/* The fields that the pods of servers, proxies and jobs have in common. */}}
 {{- define "skein.pod" -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
 securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
-{{- range $key, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
+{{- /* Other charts give global.imagePullSecrets its form, so an entry may be a name or an object. */}}
+{{- $pullSecrets := .Values.imagePullSecrets | default list }}
+{{- $global := (.Values.global).imagePullSecrets }}
+{{- range ternary $global (list $global) (kindIs "slice" $global) | compact }}
+  {{- $name := . }}
+  {{- if kindIs "map" . }}{{ $name = .name }}{{ end }}
+  {{- if $name }}{{ $pullSecrets = append $pullSecrets (dict "name" (toString $name)) | uniq }}{{ end }}
+{{- end }}
+{{- range $key, $value := set (pick .Values "nodeSelector" "tolerations" "priorityClassName") "imagePullSecrets" $pullSecrets }}
 {{- if $value }}
 {{ toYaml (dict $key $value) }}
 {{- end }}
 {{- end }}
 {{- end }}
 
+{{/* The constraint that spreads pods over the workers, as a list item. Takes the root context and the pods' selector. */}}
+{{- define "skein.workerSpread" -}}
+- maxSkew: 1
+  topologyKey: kubernetes.io/hostname
+  {{- if eq (first .).Values.spread "required" }}
+  whenUnsatisfiable: DoNotSchedule
+  nodeTaintsPolicy: Honor
+  {{- else }}
+  whenUnsatisfiable: ScheduleAnyway
+  {{- end }}
+  labelSelector:
+    matchLabels:
+      {{ last . }}
+{{- end }}
+
+{{/* Prefers the zone with the fewest pods. Takes their selector. */}}
+{{- define "skein.zoneAffinity" -}}
+# A spread constraint for zones would disable the one above on workers that have no zone.
+podAntiAffinity:
+  preferredDuringSchedulingIgnoredDuringExecution:
+    - weight: 50
+      podAffinityTerm:
+        topologyKey: topology.kubernetes.io/zone
+        labelSelector:
+          matchLabels:
+            {{ . }}
+{{- end }}
+
+{{/* The fields that all containers have in common. Takes the root context and the values of an image. */}}
 {{- define "skein.container" -}}
-{{- $repository := .Values.image.repository }}
+{{- $root := first . }}
+{{- $image := last . }}
+{{- $repository := $image.repository }}
 {{- /* As in Docker, the first component is a registry if it has a dot or a port, or is localhost. */}}
-{{- if and (.Values.global).imageRegistry (not (regexMatch "^([^/]*[.:][^/]*|localhost)/" $repository)) }}
-  {{- $repository = print (trimSuffix "/" .Values.global.imageRegistry) "/" $repository }}
+{{- if and ($root.Values.global).imageRegistry (not (regexMatch "^([^/]*[.:][^/]*|localhost)/" $repository)) }}
+  {{- $repository = print (trimSuffix "/" $root.Values.global.imageRegistry) "/" $repository }}
 {{- end -}}
-image: {{ print $repository ":" (.Values.image.tag | default .Chart.AppVersion) | quote }}
-imagePullPolicy: {{ .Values.image.pullPolicy }}
+image: {{ print $repository ":" ($image.tag | default $root.Chart.AppVersion) (ternary "" (print "@" $image.digest) (empty $image.digest)) | quote }}
+imagePullPolicy: {{ $image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
-securityContext: {{- toYaml .Values.securityContext | nindent 2 }}
+securityContext: {{- toYaml $root.Values.securityContext | nindent 2 }}
 {{- end }}
 
 {{- define "skein.tlsDirectives" -}}
@@ -123,7 +168,7 @@ spec:
   terminationGracePeriodSeconds: 1
   containers:
     - name: {{ .name }}
-      {{- include "skein.container" $root | nindent 6 }}
+      {{- include "skein.container" (list $root $root.Values.image) | nindent 6 }}
       args:
         - sh
         - -c

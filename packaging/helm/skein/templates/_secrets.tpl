@@ -10,6 +10,16 @@
 {{ .Values.tls.existingSecret | default (print (include "skein.name" .) "-tls") }}
 {{- end }}
 
+{{/* tls.extraNames as YAML, divided into `dns` and `ip`. */}}
+{{- define "skein.extraTlsNames" }}
+{{- $names := dict "dns" list "ip" list }}
+{{- range .Values.tls.extraNames }}
+  {{- $kind := ternary "ip" "dns" (regexMatch "^[0-9.]+$|:" .) }}
+  {{- $_ := set $names $kind (append (get $names $kind) .) }}
+{{- end }}
+{{- toYaml $names }}
+{{- end }}
+
 {{- define "skein.passwordKey" -}}
 {{ .Values.auth.existingSecretPasswordKey | default "password" }}
 {{- end }}

@@ -18,7 +18,10 @@
   {{- end }}
 {{- end }}
 {{- if and (ne .Values.mode "single") (ne .Values.service.type "ClusterIP") }}
-  {{- fail "service.type must be ClusterIP unless mode is single, because clients are sent to the addresses of pods" }}
+  {{- fail "service.type must be ClusterIP unless mode is single, because clients are sent to the addresses of pods. For a group, see primaryService" }}
+{{- end }}
+{{- if and (ne .Values.mode "group") (include "skein.hasProxy" .) }}
+  {{- fail "primaryService.enabled needs mode=group. A single server already has one address, and a cluster has several primaries" }}
 {{- end }}
 {{- if and (ne .Values.mode "single") (or $config.replicaof $config.slaveof) }}
   {{- fail "config.replicaof needs mode=single, because the pods of a cluster or group choose their primaries" }}
@@ -36,6 +39,14 @@
 {{- end }}
 {{- if and (not .Values.tls.enabled) (or .Values.tls.existingSecret .Values.tls.authClients) }}
   {{- fail "tls.existingSecret and tls.authClients need tls.enabled" }}
+{{- end }}
+{{- if and .Values.tls.extraNames (or .Values.tls.existingSecret (not .Values.tls.enabled)) }}
+  {{- fail "tls.extraNames is for the generated certificate, so it needs tls.enabled and no tls.existingSecret" }}
+{{- end }}
+{{- range .Values.extraVolumes }}
+  {{- if has .name (splitList " " "data auth internal tls passwords config chart") }}
+    {{- fail (printf "extraVolumes cannot have the name %s, because the chart uses it" .name) }}
+  {{- end }}
 {{- end }}
 {{- if and .Values.backup.enabled (not .Values.backup.claimName) }}
   {{- fail "backup.enabled needs backup.claimName, the name of an existing PersistentVolumeClaim" }}

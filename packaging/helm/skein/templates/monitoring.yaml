@@ -3,7 +3,7 @@
 # Only the headless Service has the metrics port. Its name becomes the job label.
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
-metadata: {{- include "skein.metadata" (list . "" .Values.serviceMonitor.labels) }}
+metadata: {{- include "skein.metadata" (list . "" (pick .Values.serviceMonitor "labels")) }}
 spec:
   selector:
     matchLabels:
@@ -37,6 +37,6 @@ spec:
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
-metadata: {{- include "skein.metadata" (list . "" .Values.alerts.labels) }}
+metadata: {{- include "skein.metadata" (list . "" (pick .Values.alerts "labels")) }}
 spec: {{- toYaml $rules | nindent 2 }}
 {{- end }}

@@ -18,6 +18,13 @@ spec:
         - podSelector:
             matchLabels:
               {{ include "skein.jobSelector" . }}
+    {{- if include "skein.hasProxy" . }}
+    - ports: [{port: 6379}, {port: 9121}]
+      from:
+        - podSelector:
+            matchLabels:
+              {{ include "skein.proxySelector" . }}
+    {{- end }}
     {{- /* A rule without peers would allow all traffic, so an empty list omits the rule. */}}
     {{- with .Values.networkPolicy.clients }}
     - ports: [{port: 6379}{{ if eq $.Values.mode "group" }}, {port: 26379}{{ end }}]
@@ -27,4 +34,21 @@ spec:
     - ports: [{port: 9121}]
       from: {{- toYaml . | nindent 8 }}
     {{- end }}
+{{- if include "skein.hasProxy" . }}
+---
+# Without this policy, any pod could reach the servers through the proxy.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {{- include "skein.metadata" (list . "-primary") }}
+spec:
+  podSelector:
+    matchLabels:
+      {{ include "skein.proxySelector" . }}
+  policyTypes: [Ingress]
+  {{- with .Values.networkPolicy.clients }}
+  ingress:
+    - ports: [{port: 6379}]
+      from: {{- toYaml . | nindent 8 }}
+  {{- end }}
+{{- end }}
 {{- end }}

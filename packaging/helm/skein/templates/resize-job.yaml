@@ -25,13 +25,11 @@ Argo CD also syncs an unchanged revision, where one job could not tell whether i
 {{- $account := ternary "" (include "skein.serviceAccount" .) ((.Values.serviceAccount).create | default false) }}
 {{- range $suffix, $hooks := $jobs }}
 {{- $env := print (include "skein.resizeEnv" $) (ternary "\n- {name: PRESYNC, value: 'yes'}" "" (eq $suffix "-presync")) }}
+{{- $annotations := dict "helm.sh/hook" $hooks "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
 ---
 apiVersion: batch/v1
 kind: Job
-metadata: {{- include "skein.metadata" (list $ $suffix) }}
-  annotations:
-    helm.sh/hook: {{ $hooks }}
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+metadata: {{- include "skein.metadata" (list $ $suffix (dict "annotations" $annotations)) }}
 spec:
   backoffLimit: 0
   ttlSecondsAfterFinished: 86400

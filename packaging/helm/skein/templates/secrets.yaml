@@ -31,9 +31,12 @@ data:
   {{- with (lookup "v1" "Secret" .Release.Namespace (include "skein.tlsSecret" .)).data }}
   {{- toYaml . | nindent 2 }}
   {{- else }}
-  {{- $names := concat (include "skein.serviceNames" . | splitList " ") (list (print "*." (include "skein.domain" .)) "localhost") }}
+  {{- /* A certificate is never generated again, so that of a group has the proxy's names in case it is enabled later. */}}
+  {{- $services := concat (list . "" "-client") (ternary (list "-primary") list (eq .Values.mode "group")) }}
+  {{- $extra := include "skein.extraTlsNames" . | fromYaml }}
+  {{- $names := concat (include "skein.serviceNames" $services | splitList " ") (list (print "*." (include "skein.domain" .)) "localhost") $extra.dns }}
   {{- $ca := genCA (print (include "skein.name" .) "-ca") 3650 }}
-  {{- $certificate := genSignedCert (include "skein.name" .) (list "127.0.0.1") $names 3650 $ca }}
+  {{- $certificate := genSignedCert (include "skein.name" .) (prepend $extra.ip "127.0.0.1") $names 3650 $ca }}
   ca.crt: {{ b64enc $ca.Cert }}
   tls.crt: {{ b64enc $certificate.Cert }}
   tls.key: {{ b64enc $certificate.Key }}

@@ -1,7 +1,6 @@
 {{- if (.Values.serviceAccount).create -}}
-{{- $metadata := include "skein.metadata" (list . "") | fromYaml }}
-{{- $_ := set $metadata "name" (include "skein.serviceAccount" .) }}
-{{- with .Values.serviceAccount.annotations }}{{ $_ = set $metadata "annotations" . }}{{ end -}}
+{{- $metadata := include "skein.metadata" (list . "" (pick .Values.serviceAccount "annotations")) | fromYaml }}
+{{- $_ := set $metadata "name" (include "skein.serviceAccount" .) -}}
 apiVersion: v1
 kind: ServiceAccount
 metadata: {{- toYaml $metadata | nindent 2 }}

@@ -17,10 +17,7 @@ spec:
 # The address for clients, which leads only to ready pods.
 apiVersion: v1
 kind: Service
-metadata: {{- include "skein.metadata" (list . "-client") }}
-  {{- with .Values.service.annotations }}
-  annotations: {{- toYaml . | nindent 4 }}
-  {{- end }}
+metadata: {{- include "skein.metadata" (list . "-client" (pick .Values.service "annotations")) }}
 spec:
   type: {{ .Values.service.type }}
   selector:

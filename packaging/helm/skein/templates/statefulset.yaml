@@ -5,15 +5,12 @@
 {{- if .Values.auth.enabled }}{{ $_ := set $secrets "auth" (include "skein.authSecret" .) }}{{ end }}
 {{- if .Values.tls.enabled }}{{ $_ := set $secrets "tls" (include "skein.tlsSecret" .) }}{{ end }}
 {{- if include "skein.passwordLines" . }}{{ $_ := set $secrets "passwords" (print $name "-config-passwords") }}{{ end }}
-{{- if .Values.configSecret }}{{ $_ := set $secrets "config" .Values.configSecret }}{{ end -}}
+{{- if .Values.configSecret }}{{ $_ := set $secrets "config" .Values.configSecret }}{{ end }}
+{{- /* The size that Helm has set. The ConfigMap has another one if Kubernetes rejected the last change of this object. */}}
+{{- $annotations := ternary dict (dict "skein/pods" (include "skein.pods" .)) $plain -}}
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {{- include "skein.metadata" (list . "") }}
-  {{- if not $plain }}
-  annotations:
-    # The size that Helm has set. The ConfigMap has another one if Kubernetes rejected the last change of this object.
-    skein/pods: {{ include "skein.pods" . | quote }}
-  {{- end }}
+metadata: {{- include "skein.metadata" (list . "" (dict "annotations" $annotations)) }}
 spec:
   serviceName: {{ $name }}
   replicas: {{ include "skein.pods" . }}
@@ -36,32 +33,25 @@ spec:
       {{- include "skein.pod" . | nindent 6 }}
       {{- with include "skein.serviceAccount" . }}{{ include "skein.accountFields" . | nindent 6 }}{{ end }}
       topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          {{- if eq .Values.spread "required" }}
-          whenUnsatisfiable: DoNotSchedule
-          nodeTaintsPolicy: Honor
-          {{- else }}
-          whenUnsatisfiable: ScheduleAnyway
-          {{- end }}
-          labelSelector:
-            matchLabels:
-              {{ include "skein.selector" . }}
+        {{- $keys := list }}
+        {{- range .Values.topologySpreadConstraints }}
+        {{- $keys = append $keys .topologyKey }}
+        {{- $selector := .labelSelector | default (dict "matchLabels" (include "skein.selector" $ | fromYaml)) }}
+        {{- list (set (deepCopy .) "labelSelector" $selector) | toYaml | nindent 8 }}
+        {{- end }}
+        {{- if not (has "kubernetes.io/hostname" $keys) }}
+        {{- include "skein.workerSpread" (list . (include "skein.selector" .)) | nindent 8 }}
+        {{- end }}
       affinity:
         {{- with .Values.affinity }}{{ toYaml . | nindent 8 }}{{ else }}
-        # A spread constraint for zones would disable the one above on workers that have no zone.
-        podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 50
-              podAffinityTerm:
-                topologyKey: topology.kubernetes.io/zone
-                labelSelector:
-                  matchLabels:
-                    {{ include "skein.selector" . }}
+        {{- include "skein.zoneAffinity" (include "skein.selector" .) | nindent 8 }}
         {{- end }}
+      {{- with .Values.initContainers }}
+      initContainers: {{- toYaml . | nindent 8 }}
+      {{- end }}
       containers:
         - name: skein
-          {{- include "skein.container" . | nindent 10 }}
+          {{- include "skein.container" (list . .Values.image) | nindent 10 }}
           args: [
             {{ ternary "/etc/skein/auth.conf" "sh, /etc/skein/chart/start.sh" $plain }},
             {{- include "skein.options" . | trim | nindent 12 }}
@@ -115,6 +105,8 @@ spec:
             {{- range append (keys $secrets | sortAlpha) "chart" }}
             - {name: {{ . }}, mountPath: /etc/skein/{{ . }}, readOnly: true}
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+        {{- with .Values.sidecars }}{{ toYaml . | nindent 8 }}{{ end }}
       volumes:
         {{- range $volume, $secret := $secrets }}
         - name: {{ $volume }}
@@ -122,6 +114,7 @@ spec:
         {{- end }}
         - name: chart
           configMap: {name: {{ $name }}}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
       {{- end }}
   {{- if not .Values.persistence.enabled }}
         - name: data

@@ -1,0 +1,58 @@
+{{/* Empty unless the release has the proxy. */}}
+{{- define "skein.hasProxy" }}
+{{- if (.Values.primaryService).enabled }}true{{ end }}
+{{- end }}
+
+{{/* `primaryService` as YAML. The defaults repeat values.yaml, because `helm upgrade --reuse-values` from 0.3.0 does not have them. */}}
+{{- define "skein.proxyValues" }}
+{{- $values := deepCopy .Values.primaryService }}
+{{- if not (hasKey $values "resources") }}
+  {{- $_ := set $values "resources" (fromYaml "{requests: {cpu: 100m, memory: 128Mi}, limits: {memory: 512Mi}}") }}
+{{- end }}
+{{- $defaults := fromYaml "{image: {repository: haproxy, tag: '3.0', pullPolicy: IfNotPresent}, replicas: 2, type: ClusterIP}" }}
+{{- merge $values $defaults | toYaml }}
+{{- end }}
+
+{{/* With the servers' label, the headless Service would list the proxies as seeds. */}}
+{{- define "skein.proxySelector" -}}
+{{ include "skein.selector" . }}-primary
+{{- end }}
+
+{{- define "skein.proxyConfig" }}
+{{- $clients := dig "maxclients" 0 (.Values.config | default dict) | int64 | default 10000 -}}
+global
+    # The additional connections are for the probes.
+    maxconn {{ add $clients 16 }}
+    no strict-limits
+    # The image's stop signal waits for clients to disconnect, which Redis clients never do.
+    hard-stop-after 1s
+resolvers dns
+    parse-resolv-conf
+    hold valid 1s
+# The probes do not depend on a primary, because every failover would otherwise empty the Service.
+frontend probes
+    bind "${POD_IP}:8404"
+    mode http
+    timeout client 5s
+    monitor-uri /healthz
+listen skein
+    bind "${POD_IP}:6379"
+    bind 127.0.0.1:6379
+    maxconn {{ $clients }}
+    # A retry would wait a second for a primary that has stopped.
+    retries 0
+    timeout connect 1s
+    timeout check 1s
+    timeout client 1h
+    timeout server 1h
+    option httpchk GET /primary
+    default-server check port 9121 inter 250ms fall 2 rise 1 on-marked-down shutdown-sessions resolvers dns init-addr none
+    {{- if .Values.tls.enabled }}
+    # The check sends no secret. Clients verify the server themselves, because their TLS passes through.
+    default-server check-ssl verify none
+    {{- end }}
+    {{- range until (int .Values.group.size) }}
+    {{- $pod := printf "%s-%d" (include "skein.name" $) . }}
+    server {{ $pod }} {{ $pod }}.{{ include "skein.domain" $ }}:6379
+    {{- end }}
+{{- end }}
