@@ -21,6 +21,14 @@ archive() {
     --mtime="$server" "$1" | gzip --no-name >"$out/$2"
 }
 
+# add_system_files DIRECTORY: takes the units and the files around them from the packages, so that both install the same.
+add_system_files() {
+  local package
+  for package in server sentinel tools; do dpkg-deb --extract "$out"/skein-"$package"_*.deb "$stage/extracted"; done
+  mkdir -p "$1/usr/share"
+  (cd "$stage/extracted" && cp -a --parents etc usr/{lib,libexec,sbin} usr/share/{man,bash-completion} "$1" && cp -a lib "$1/usr")
+}
+
 # The tarball has the layout of a checkout, so that the manual's commands and links work in it.
 make_tarball() {
   local tree=$stage/$name
@@ -30,7 +38,9 @@ make_tarball() {
   mv "$stage/installed/share/skein" "$tree/conf"
   cp "$build/LIBRARIES.txt" "$tree"
   (cd "$root" && cp -rL --parents ./*.md scripts/quickstart.sh packaging/{helm,kubernetes,man} \
-    tests/{sim,fuzz}/README.md tests/bench/workload_table.py "$tree")
+    tests/{sim,fuzz}/README.md tests/bench/{workload_table,production_mixes}.py "$tree")
+  add_system_files "$tree/system"
+  cp "$root/packaging/tarball/install.sh" "$tree"
   archive "$name" "$name.tar.gz"
 }
 
@@ -112,8 +122,8 @@ trap 'rm -rf "$stage"' EXIT
 out=$stage/out
 mkdir "$out"
 make_chart
-make_tarball
 make_packages
+make_tarball
 "$(cached CMAKE_OBJCOPY)" --only-keep-debug --compress-debug-sections "$server" "$out/$name.debug"
 chmod -x "$out/$name.debug"
 cp "$build/LIBRARIES.txt" "$out"

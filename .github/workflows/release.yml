@@ -1,4 +1,4 @@
-# Builds the release files and attaches them to the run. It publishes nothing.
+# Builds the release files for x86-64 and ARM64, and attaches them to the run. It publishes nothing.
 # This workflow passes actionlint, but has never run on GitHub.
 name: Release files
 
@@ -16,7 +16,12 @@ jobs:
 
   build:
     needs: test
-    runs-on: ubuntu-24.04
+    strategy:
+      matrix:
+        include:
+          - {cpu: x86_64, runner: ubuntu-24.04, artifact: release-files}
+          - {cpu: aarch64, runner: ubuntu-24.04-arm, artifact: release-files-arm64}
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 60
     # The server runs with this system's glibc or a later one.
     container: debian:12
@@ -33,9 +38,9 @@ jobs:
       - run: scripts/release.sh
       - name: Check that the tag names the version that was built
         if: github.ref_type == 'tag'
-        run: ls "build/dist/skein-${GITHUB_REF_NAME#v}-linux-x86_64.tar.gz"
+        run: ls "build/dist/skein-${GITHUB_REF_NAME#v}-linux-${{ matrix.cpu }}.tar.gz"
       - uses: actions/upload-artifact@v6
         with:
-          name: release-files
+          name: ${{ matrix.artifact }}
           path: build/dist
           if-no-files-found: error

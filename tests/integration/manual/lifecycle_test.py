@@ -61,15 +61,22 @@ class Lifecycle:
     section = None  # Its section of production.md.
     group = None
 
-    def setUp(self):
-        debian_packages("prometheus", "systemd-container")
-        self.image = Root()
-        self.addCleanup(self.image.remove)
+    def prepare_image(self):
+        """Downloads everything that the hosts need, because they have no route to the outside."""
+        debian_packages("prometheus")
         run("cp", "-r", os.environ["SKEIN_PREVIOUS_PACKAGES"], self.image.path / "previous")
         make_packages(self.image.path / "current")
-        # The hosts have no route to the outside.
         self.image.run("""apt-get -qq update; apt-get -qq -y --no-install-recommends install systemd-sysv openssl
                           for each in previous current; do apt-get -qq -y --download-only install /$each/skein-{server,tools}.deb logrotate; done""")
+
+    def install_release(self, host, release):
+        host.machine.run(f"cd /{release}\n" + script_of("install", "Install the packages"))
+
+    def setUp(self):
+        debian_packages("systemd-container")
+        self.image = Root()
+        self.addCleanup(self.image.remove)
+        self.prepare_image()
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="skein-lifecycle-")))
         self.network = Namespaces(HOSTS, network="10.0.0").make()
         self.addCleanup(self.network.remove)
@@ -77,11 +84,11 @@ class Lifecycle:
         self.hosts = []
         self.tls = ""
 
-    def add_host(self, number, packages):
+    def add_host(self, number, release):
         host = Host(self.network, number, self.image)
         self.addCleanup(host.remove)
         host.boot()
-        host.machine.run(f"cd /{packages}\n" + script_of("install", "Install the packages"))
+        self.install_release(host, release)
         self.hosts.append(host)
         return host
 

@@ -135,6 +135,33 @@ class Debian12(FreshSystem):
         self.assertIn("build=skein-", self.root.run("redis-server --version"))
         self.check_backtrace(self.run_offline(USE_LIBRARIES))
 
+    def test_the_tarball_installs_the_same_files_as_the_packages(self):
+        self.root.run(f"{INSTALL} systemd procps redis-tools")
+        packaged = Root(copy_of=self.root.path)
+        self.addCleanup(packaged.remove)
+        packaged.run(f"{INSTALL} /dist/skein-{{server,sentinel,tools}}_*.deb")
+        self.run_offline("umask 077; tar -xf *.tar.gz")
+        self.root.run("umask 077; /dist/*/install.sh")
+        listing = r"""find /etc /usr /var/lib/skein /var/log/skein -path '*skein*' ! -path '/usr/share/doc/*' ! -path '/usr/share/lintian/*' \
+                        ! -name installed-files -printf '%p %u:%g %M %l ' \( -type f -path '*/systemd/*' -exec md5sum {} ';' -o -printf '\n' \) | sort"""
+        self.assertIn("skein-server@.service", self.root.run(listing))
+        self.assertEqual(packaged.run(listing).splitlines(), self.root.run(listing).splitlines())
+        self.root.run("test -s /usr/share/doc/skein-server/THIRD-PARTY-LICENSES -a -s /usr/share/doc/skein-server/docs/guide/install.md")
+
+        # An upgrade removes the files that only the earlier version had, and none of the operator's.
+        self.root.run("""touch /usr/share/skein/mine.conf; rm /dist/*/conf/group-node.conf; /dist/*/install.sh
+                         test -e /usr/share/skein/mine.conf -a ! -e /usr/share/skein/group-node.conf""")
+        self.assertRaisesRegex(AssertionError, "installed from a package", packaged.run, "tar -xf /dist/*.tar.gz; /skein-*/install.sh")
+
+    def test_the_install_script_changes_nothing_if_it_cannot_succeed(self):
+        self.run_offline("tar -xf *.tar.gz")
+        self.assertRaisesRegex(AssertionError, "as root", self.run_offline, "*/install.sh")
+        self.assertRaisesRegex(AssertionError, "has no systemd", self.root.run, "/dist/*/install.sh")
+        self.assertRaisesRegex(AssertionError, "was not installed", self.root.run, "/dist/*/install.sh --uninstall")
+        self.root.run(f"{INSTALL} systemd; truncate --size 100 /dist/*/bin/skein-server")
+        self.assertRaisesRegex(AssertionError, "does not run on this host", self.root.run, "/dist/*/install.sh")
+        self.assertEqual("", self.root.run("find /etc /usr /var -name '*skein*'"))
+
 
 class Debian13(Debian12):
     suite = "trixie"
