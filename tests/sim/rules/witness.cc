@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <skein/cluster/bus/message_batch.h>
+
 #include "exemptions.h"
 #include "machines/host.h"
 #include "write_rules.h"
@@ -188,6 +190,7 @@ void Witness::hear_reports(const Host& host, const PacketView& packet) {
 }
 
 void Witness::on_sent(const Host& host, const SendPacket& effect) {
+  if (is_message_batch(*effect.bytes)) return;  // It has no header with protocol state.
   Record& memory = record(host);
   const PacketView packet{*effect.bytes};
   if (packet.sender_id() == memory.former_id) return;  // It was queued before the node took its new ID.

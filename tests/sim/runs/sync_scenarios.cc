@@ -21,11 +21,12 @@ void lagging_member_is_promoted(SyncStage& stage) {
 
 // A connection has two writes outstanding, and the replica gets only the first.
 void pipeline_is_partly_committed(SyncStage& stage) {
-  stage.primary.take_request({});
-  stage.sim.run_until([&] { return stage.replica.data().offset() == stage.primary.data().offset(); }, 1s,
-                      1us);
-  stage.sim.network().cut(stage.primary.data().machine(), stage.replica.data().machine());
-  stage.write(stage.primary);
+  DataNode& primary = stage.primary.data();
+  primary.write({});
+  stage.sim.run_until([&] { return stage.replica.data().stamp().offset == primary.stamp().offset; }, 1s, 1us);
+  stage.sim.network().cut(primary.machine(), stage.replica.data().machine());
+  primary.write({});
+  stage.sim.run_for(100ms);
   stage.primary.lose_power();
   stage.await_write(stage.replica, 10s);
 }

@@ -30,7 +30,8 @@ class Kernels : public testing::TestWithParam<const VectorKernels*> {
 TEST(KernelChoice, IsTheFastestThatTheCpuSupports) {
   EXPECT_EQ(supported_vector_kernels().front().name, "portable");
 #if defined(__x86_64__)
-  EXPECT_EQ(vector_kernels().name, __builtin_cpu_supports("avx2") ? "avx2" : "portable");
+  const char* const wide = __builtin_cpu_supports("avx512vpopcntdq") ? "avx512" : "avx2";
+  EXPECT_EQ(vector_kernels().name, __builtin_cpu_supports("avx2") ? wide : "portable");
 #elif defined(__aarch64__)
   EXPECT_EQ(vector_kernels().name, "neon");
 #endif

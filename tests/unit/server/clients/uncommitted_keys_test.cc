@@ -15,7 +15,8 @@ class UncommittedKeysTest : public testing::Test {
     keys_.on_changed({0, key, KeyEvent::kSet});
   }
   Keyspace keyspace_{1, false, 1};
-  UncommittedReads keys_{keyspace_};
+  CallListeners calls_;
+  UncommittedReads keys_{keyspace_, calls_};
 };
 
 TEST_F(UncommittedKeysTest, AKeyIsCommittedWithItsLastChange) {
