@@ -42,6 +42,7 @@ listen skein
     # A retry would wait a second for a primary that has stopped.
     retries 0
     timeout connect 1s
+    # By default, a check would fail after 250 ms, and a slow command would close every connection.
     timeout check 1s
     timeout client 1h
     timeout server 1h
