@@ -9,6 +9,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} does not answer. Its process or machine is down or unreachable."
+      # The host is the instance label without its port. alertmanager-inhibit.yml mutes the other alerts about its loss.
+      - alert: SkeinHostDown
+        expr: max by (host) (label_replace(up{job="skein"}, "host", "$1", "instance", "(.+):[0-9]+")) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node on {{ $labels.host }} answers. That host is probably down or unreachable."
       # Service discovery drops a deleted pod, so SkeinDown does not fire for it.
       - alert: SkeinNoNodeUp
         expr: absent(up{job="skein"} == 1)

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""/metrics and the alert rules, checked with Debian's Prometheus, promtool and redis_exporter."""
+"""/metrics, the alert rules and the Grafana dashboard, checked with Debian's Prometheus, Alertmanager and redis_exporter."""
 
 import json
 import os
@@ -16,12 +16,15 @@ import yaml
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Cluster, free_port, wait_until  # noqa: E402
+from testbed.groups import Group  # noqa: E402
 from testbed.metrics_port import get, open_metrics_port, samples  # noqa: E402
 from testbed.packages import debian_packages  # noqa: E402
 from testbed.servers import REPOSITORY  # noqa: E402
-from testbed.sync import request  # noqa: E402
+from testbed.sync import request, wait_info  # noqa: E402
 
 RULES = REPOSITORY / "conf" / "prometheus-alerts.yml"
+INHIBITION = REPOSITORY / "conf" / "alertmanager-inhibit.yml"
+DASHBOARD = REPOSITORY / "conf" / "grafana-dashboard.json"
 # docs/reference/metrics.md lists these metrics of redis_exporter as missing or renamed.
 NOT_EXPORTED = re.compile(
     r"redis_(exporter_|target_scrape_|last_key_groups_|module_fork_|cluster_stats_messages_|clients_in_timeout_table"
@@ -34,6 +37,7 @@ VOLATILE = re.compile(r"redis_(mem|allocator_|client_recent_|connected_clients|l
 # For each alert, the series that trigger it with their values, and a change that must not trigger it.
 ALERTS = {
     "SkeinDown": ({'up{job="skein"}': "0x90"}, "1x90"),
+    "SkeinHostDown": ({'up{job="skein"}': "0x90"}, "1x90"),
     "SkeinNoNodeUp": ({'up{job="skein"}': "1 stale"}, "1x90"),
     "SkeinShardDown": ({"redis_cluster_shards_down{}": "1x90"}, "1 0x90"),
     "SkeinShardWithoutQuorum": ({"redis_cluster_shards_without_quorum{}": "1x90"}, "1 0x90"),
@@ -57,7 +61,44 @@ def promtool(*words, given=""):
     assert done.returncode == 0, done.stdout
 
 
-class Prometheus(unittest.TestCase):
+def api(port, path, **parameters):
+    """Returns the reply of Prometheus or Alertmanager, or None while it starts."""
+    response = get(port, f"{path}?{urllib.parse.urlencode(parameters)}")
+    assert response.status in (200, 503), response.text
+    return json.loads(response.text) if response.status == 200 else None
+
+
+def query(port, expression):
+    reply = api(port, "/api/v1/query", query=expression)
+    return reply["data"]["result"] if reply else []
+
+
+def values_of(port, expression):
+    return [row["value"][1] for row in query(port, expression)]
+
+
+class DaemonTest(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="skein-test-")))
+
+    def run_daemon(self, *words):
+        process = self.enterContext(subprocess.Popen(list(map(str, words)), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+        self.addCleanup(process.kill)
+
+    def run_prometheus(self, targets, rules=RULES, **more):
+        """Returns its port."""
+        config = {"global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": [str(rules)],
+                  "scrape_configs": [{"job_name": "skein", "basic_auth": {"username": "default", "password": "secret"},
+                                      "static_configs": [{"targets": targets}]}]}
+        (self.folder / "prometheus.yml").write_text(yaml.safe_dump(config | more))
+        port = free_port(("127.0.0.1",))
+        self.run_daemon("prometheus", "--config.file", self.folder / "prometheus.yml", "--storage.tsdb.path", self.folder / "data",
+                        "--web.listen-address", f"127.0.0.1:{port}", "--rules.alert.resend-delay=1s")
+        wait_until(lambda: values_of(port, "sum(up)") == [str(len(targets))], 60, "all nodes to be scraped")
+        return port
+
+
+class Prometheus(DaemonTest):
     @classmethod
     def setUpClass(cls):
         debian_packages("prometheus", "prometheus-redis-exporter")
@@ -69,13 +110,6 @@ class Prometheus(unittest.TestCase):
         for words in (("SET", "b", 1, "EX", 10_000), ("GET", "b"), ("GET", "f"), ("LPUSH", "b", 1), ("GET", "a")):
             request(cls.primary, *words)
         wait_until(lambda: cls.primary.info()["sync_replicas_in_sync"] == "1", 30, "the replica to be in sync")
-
-    def setUp(self):
-        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="skein-test-")))
-
-    def run_daemon(self, *words):
-        process = self.enterContext(subprocess.Popen(list(map(str, words)), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
-        self.addCleanup(process.kill)
 
     def scrape(self, server):
         return get(self.ports[server], "/metrics", ":secret").text
@@ -134,20 +168,9 @@ class Prometheus(unittest.TestCase):
         promtool("check", "metrics", given=self.scrape(server))
 
     def test_prometheus_scrapes_six_nodes(self):
-        config = {"global": {"scrape_interval": "1s"}, "rule_files": [str(RULES)],
-                  "scrape_configs": [{"job_name": "skein", "basic_auth": {"username": "default", "password": "secret"},
-                                      "static_configs": [{"targets": [f"127.0.0.1:{port}" for port in self.ports.values()]}]}]}
-        (self.folder / "prometheus.yml").write_text(yaml.safe_dump(config))
-        port = free_port(("127.0.0.1",))
-        self.run_daemon("prometheus", "--config.file", self.folder / "prometheus.yml", "--storage.tsdb.path", self.folder / "data",
-                        "--web.listen-address", f"127.0.0.1:{port}")
-
-        def query(expression):
-            response = get(port, "/api/v1/query?query=" + urllib.parse.quote(expression))
-            return response.status == 200 and [row["value"][1] for row in json.loads(response.text)["data"]["result"]]
-
-        wait_until(lambda: query("sum(up * redis_cluster_state)") == ["6"], 60, "all six nodes to be scraped")
-        self.assertEqual(["3"], query('count(redis_instance_info{role="master"})'))
+        port = self.run_prometheus([f"127.0.0.1:{port}" for port in self.ports.values()])
+        wait_until(lambda: values_of(port, "sum(up * redis_cluster_state)") == ["6"], 60, "all six nodes to report a working cluster")
+        self.assertEqual(["3"], values_of(port, 'count(redis_instance_info{role="master"})'))
 
     def test_each_alert_fires_only_when_it_should(self):
         self.assertEqual(list(ALERTS), [rule["alert"] for rule in yaml.safe_load(RULES.read_text())["groups"][0]["rules"]])
@@ -164,6 +187,101 @@ class Prometheus(unittest.TestCase):
         used = set(re.findall(r"\b(?:redis|skein)_\w+", RULES.read_text()))
         # Other tests cover the metrics that appear only with findings, TLS or Sentinel.
         self.assertLessEqual(used - exported, {"skein_doctor_finding", "skein_certificate_expires_in_seconds", "redis_sentinel_master_status"})
+
+
+class Grafana(DaemonTest):
+    """Sends the dashboard's queries to Prometheus, with the variables that Grafana would fill in."""
+
+    def check_queries(self, servers, replica):
+        debian_packages("prometheus")
+        dashboard = json.loads(DASHBOARD.read_text())
+        targets = {server: f"127.0.0.1:{open_metrics_port(server)}" for server in servers}
+        port = self.run_prometheus(list(targets.values()))
+
+        def fill_in(text):
+            return text.replace("$job", "skein").replace("$instance", ".+").replace("$__rate_interval", "1m")
+
+        choices = {}
+        for variable in dashboard["templating"]["list"][1:]:
+            series, label = re.fullmatch(r"label_values\((.+), (\w+)\)", fill_in(variable["query"])).groups()
+            choices[variable["name"]] = {row["metric"][label] for row in query(port, series)}
+        self.assertEqual({"job": {"skein"}, "instance": set(targets.values())}, choices)
+
+        queries = [(panel["title"], target) for panel in dashboard["panels"] if panel["type"] != "row" for target in panel["targets"]]
+        expressions = {title: fill_in(target["expr"]) for title, target in queries}
+        self.assertEqual([], query(port, expressions["Failovers"]))
+        replica.ask("CLUSTER", "FAILOVER")
+        wait_info(replica, role="master")
+        replica.ask("CONFIG", "SET", "min-replicas-to-write", 5)  # This causes a finding.
+        for title, target in queries:
+            rows = wait_until(lambda: [row for row in query(port, fill_in(target["expr"])) if row["value"][1] != "NaN"], 30, f"data in {title!r}")
+            for row in rows:
+                self.assertLessEqual(set(re.findall(r"{{(\w+)}}", target.get("legendFormat", ""))), set(row["metric"]), title)
+        self.assertEqual([targets[replica]], [row["metric"]["instance"] for row in query(port, expressions["Failovers"])])
+        wait_until(lambda: values_of(port, expressions["Critical findings"]) == ["1"], 30, "the finding to be counted")
+        self.assertEqual(["0"], values_of(port, expressions["Nodes down"]))
+        replica.kill()
+        wait_until(lambda: values_of(port, expressions["Nodes down"]) == ["1"], 30, "the killed node to be counted")
+
+    def test_each_query_returns_data_for_a_group(self):
+        group = self.enterContext(Group(password="secret", appendonly="yes", maxmemory="1gb"))
+        self.check_queries(group.servers, group.replicas[0])
+
+    def test_each_query_returns_data_for_a_cluster(self):
+        cluster = self.enterContext(Cluster(password="secret", appendonly="yes", maxmemory="1gb", sync_replication="yes", repl_diskless_sync_delay=0))
+        self.addCleanup(lambda: [server.kill() for server in cluster.servers])  # This skips the shutdown handovers.
+        cluster.create()
+        for server in cluster.servers:
+            wait_info(server, sync_replicas_in_sync=1)
+        self.check_queries(cluster.servers, cluster.servers[-1])
+
+
+class LostHost(DaemonTest):
+    def test_one_alert_names_the_host_and_mutes_its_consequences(self):
+        debian_packages("prometheus", "prometheus-alertmanager")
+        hosts = ("127.0.0.1", "127.0.0.2", "127.0.0.3")
+        cluster = self.enterContext(Cluster(hosts=hosts, password="secret", appendonly="yes", sync_replication="yes", cluster_quorum="nodes",
+                                            repl_diskless_sync_delay=0))
+        self.addCleanup(lambda: [server.kill() for server in cluster.servers])
+        cluster.create()
+        for server in cluster.servers:
+            wait_info(server, sync_replicas_in_sync=1, sync_quorum="nodes")
+            server.ask("CONFIG", "SET", "metrics-bind", server.host, "metrics-port", port := free_port(hosts))
+            server.options["metrics-port"] = port
+        targets = {server: f"{server.host}:{server.options['metrics-port']}" for server in cluster.servers}
+
+        manager = free_port(("127.0.0.1",))
+        (self.folder / "manager.yml").write_text(INHIBITION.read_text() + "route: {receiver: none}\nreceivers: [{name: none}]\n")
+        self.run_daemon("prometheus-alertmanager", "--config.file", self.folder / "manager.yml", "--storage.path", self.folder / "manager",
+                        "--web.listen-address", f"127.0.0.1:{manager}", "--cluster.listen-address=")
+        alerting = yaml.safe_load("\n".join(re.findall(r"^#   (.*)", INHIBITION.read_text(), re.MULTILINE)))["alerting"]
+        alerting["alertmanagers"] = [{"static_configs": [{"targets": [f"127.0.0.1:{manager}"]}]}]
+        # The rules fire at once. Those about past events are left out, because the cluster has just formed.
+        rules = yaml.safe_load(RULES.read_text())
+        rules["groups"][0]["rules"] = [rule | {"for": "0s"} for rule in rules["groups"][0]["rules"] if "[" not in rule["expr"].replace("[0-9]", "")]
+        (self.folder / "rules.yml").write_text(yaml.safe_dump(rules))
+        self.run_prometheus(list(targets.values()), self.folder / "rules.yml", alerting=alerting)
+
+        def alerts(state):
+            return sorted((each["labels"]["alertname"], each["labels"].get("name") or each["labels"].get("instance") or each["labels"].get("host"))
+                          for each in api(manager, "/api/v2/alerts") if each["status"]["state"] == state)
+
+        def wait_alerts(is_expected):
+            try:
+                wait_until(is_expected, 60)
+            except AssertionError:
+                self.fail(f"active: {alerts('active')}, muted: {alerts('suppressed')}")
+
+        lost = [server for server in cluster.servers if server.host == hosts[2]]
+        for server in lost:
+            server.kill()
+        muted = {("SkeinDown", targets[server]) for server in lost} | {("SkeinWarningFinding", name) for name in ("kNodesUnreachable", "kNoReplica")}
+        wait_alerts(lambda: alerts("active") == [("SkeinHostDown", hosts[2])] and muted <= set(alerts("suppressed")))
+
+        # A single node on another host is not muted, and does not count as a lost host.
+        cluster.servers[0].kill()
+        wait_alerts(lambda: ("SkeinDown", targets[cluster.servers[0]]) in alerts("active"))
+        self.assertEqual([hosts[2]], [host for name, host in alerts("active") if name == "SkeinHostDown"])
 
 
 if __name__ == "__main__":

@@ -59,7 +59,7 @@ class Installed(unittest.TestCase):
         self.assertTrue(version.stdout.startswith(b"skein-check-rdb "))
         share = self.prefix / "share"
         self.assertEqual({"skein.conf", "cluster-node.conf", "group-node.conf", "instances.conf", "sentinel.conf", "prometheus-alerts.yml",
-                          "production-cluster.conf", "production-group.conf"},
+                          "alertmanager-inhibit.yml", "grafana-dashboard.json", "production-cluster.conf", "production-group.conf"},
                          {path.name for path in (share / "skein").iterdir()})
         source = pathlib.Path(__file__).resolve().parents[3]
         self.assertEqual({path.relative_to(source) for path in (source / "docs").rglob("*") if path.suffix in (".md", ".svg", ".png")},
