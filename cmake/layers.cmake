@@ -92,7 +92,7 @@ skein_layer(server/append_only SEES base resp config stats keyspace persist appe
                                     server/log server/process server/clients server/snapshots server/replication
             FOLDERS life)
 skein_layer(server/migrations SEES base resp config keyspace dispatch services net server/clients)
-skein_layer(server/cluster SEES base config keyspace pubsub doctor cluster/bus cluster/settings cluster/node dispatch services net disk server/process)
+skein_layer(server/cluster SEES base config keyspace session pubsub doctor cluster/bus cluster/settings cluster/node dispatch services net disk server/process)
 skein_layer(server/sentinel SEES base resp config disk sentinel services net server/log)
 skein_layer(server SEES base doctor resp config stats keyspace persist command/table acl session command pubsub dispatch scripting services commands commands/cluster commands/reports tls net disk server/log server/process server/clients
                         server/snapshots server/replication server/append_only server/migrations server/cluster server/sentinel sentinel replication cluster/topology cluster/settings cluster/node
@@ -104,7 +104,7 @@ skein_embed_files(${CMAKE_SOURCE_DIR}/src/server/monitoring/dashboard)
 skein_layer(tools/manifest SEES base cluster/topology LIBS nlohmann_json::nlohmann_json)
 skein_layer(tools SEES base doctor resp config keyspace persist append_only replication cluster/topology cluster/node command/table acl command dispatch scripting
                               commands net disk server/append_only server tools/manifest
-            FOLDERS backup check resize)
+            FOLDERS backup check copy resize)
 skein_layer(main SEES base config server/process server tools)
 
 if(EXISTS ${CMAKE_SOURCE_DIR}/src/main/main.cc)

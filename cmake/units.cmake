@@ -16,6 +16,7 @@ skein_unit(data SOURCES base/ keyspace/ persist/ cluster/ append_only/ replicati
 skein_unit(modules SOURCES modules/)
 skein_unit(admin LEVEL -O1 SOURCES commands/cluster/ commands/debug/ commands/introspection/ commands/replication/ commands/reports/
                                    commands/sentinel/ commands/server/ config/shared_ acl/shared_ scripting/shared_ doctor/ sentinel/listing)
+skein_unit(copy LEVEL -O1 SOURCES tools/copy/ tools/blocking_client tools/backup/shard_)
 skein_unit(control LEVEL -Og SOURCES sentinel/ append_only/rewrite_ replication/primary_link)
 skein_unit(main LEVEL -Og SOURCES main/)
 

@@ -173,6 +173,13 @@ deep_queues() {
   run_unskipped fault_runner/run.py queues
 }
 
+deep_copy() {
+  build release skein-server
+  scripts/get-families.sh redis-8.8 valkey-9.1
+  /usr/bin/python3 tests/integration/live_copy/omitted_rules.py
+  /usr/bin/python3 tests/integration/live_copy/random_runs.py --runs 200
+}
+
 # Slot migration under faults and with a 500 MB value, and a backup of 5 million keys.
 deep_migration() {
   build release skein-server
@@ -335,7 +342,7 @@ deep_fresh() { /usr/bin/python3 tests/integration/packaging/fresh_system_test.py
 deep_arm64() { scripts/test-arm64.sh; }
 
 computing=(tidy batches sim settings fuzz)
-serving=(fresh asan tsan threads advice trials faults availability audit queues migration placement paths conformance differential hostile scripts families upgrade encryption kubernetes release packages lifecycle arm64 soak)
+serving=(fresh asan tsan threads advice trials faults availability audit queues copy migration placement paths conformance differential hostile scripts families upgrade encryption kubernetes release packages lifecycle arm64 soak)
 
 # Runs those of the given parts that were requested.
 run_parts() {

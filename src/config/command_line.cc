@@ -25,6 +25,8 @@ struct FixedOptions {
     app.add_option("--restore",
                    "Load a backup, an RDB file or an AOF into an empty cluster with any number of shards")
         ->type_name("<[user@]host:port> <path>");
+    app.add_option("--copy", "Copy a running server, group or cluster into an empty one; SIGUSR1 cuts over")
+        ->type_name("<[user@]source:port> <[user@]target:port>");
     app.add_option("--resize", "Make these nodes a balanced cluster with this many shards")
         ->type_name("<[user@]host:port,...> <shards>");
     app.add_option("--test-memory", test_megabytes, "Test this much memory and exit")
@@ -112,9 +114,61 @@ Result<CommandLine> parse_fixed(FixedOptions& fixed, std::span<const std::string
   return out;
 }
 
+Result<void> check_stall_timeout(std::size_t seconds) {
+  constexpr std::size_t kLongestStall = 86400;
+  if (seconds == 0 || seconds > kLongestStall)
+    return Error("--stall-timeout needs a number of seconds, up to one day");
+  return {};
+}
+
+Result<void> parse_copy_option(const std::string& name, const std::string& value, CommandLine& out) {
+  constexpr std::uint64_t kMostKeysPerSecond = 1'000'000'000;
+  const auto number = parse_uint64(value);
+  if (name == "--source-config") {
+    out.copy.source_config = value;
+  } else if (name == "--source-db") {
+    if (!number || *number > INT32_MAX) return Error("--source-db needs the number of a database");
+    out.copy.source_db = static_cast<int>(*number);
+  } else if (name == "--max-keys-per-second") {
+    if (!number || *number == 0) return Error("--max-keys-per-second needs a number above 0");
+    out.copy.keys_per_second = std::min(*number, kMostKeysPerSecond);
+  } else {
+    out.stall_seconds = number.value_or(0);
+  }
+  return check_stall_timeout(out.stall_seconds);
+}
+
+// Parses --copy, which is `words[1]`, and its options in any position. Returns the target's address, followed
+// by the words that configure the connections to the target.
+Result<std::vector<std::string>> parse_copy(std::span<const std::string> words, CommandLine& out) {
+  std::vector<std::string> rest;
+  for (std::size_t at = 2; at < words.size(); ++at) {
+    const std::string& word = words[at];
+    if (word == "--fence") {
+      out.copy.fences = true;
+    } else if (word == "--cutover") {
+      out.copy.cuts_over_at_once = true;
+    } else if (word == "--resume") {
+      out.copy.resumes = true;
+    } else if (word == "--source-config" || word == "--source-db" || word == "--max-keys-per-second" ||
+               word == "--stall-timeout") {
+      if (++at == words.size() || words[at].empty()) return Error(word + " needs a value");
+      if (auto parsed = parse_copy_option(word, words[at], out); !parsed) return parsed.error();
+    } else {
+      rest.push_back(word);
+    }
+  }
+  if (words[1] != "--copy" || rest.size() < 2 || is_option(rest[0]) || is_option(rest[1]))
+    return Error("--copy needs the host:port of any node of the source, and then that of the target");
+  out.task = CommandLine::Task::kCopy;
+  out.copy.source = rest[0];
+  out.checked_server = rest[1];
+  rest.erase(rest.begin());
+  return rest;
+}
+
 // Parses the arguments of --resize, which is `words[1]`. Returns the index of the last one.
 Result<std::size_t> parse_resize(std::span<const std::string> words, CommandLine& out) {
-  constexpr std::size_t kLongestStall = 86400;
   out.task = CommandLine::Task::kResize;
   if (words.size() >= 4 && words[1] == "--resize") out.shards = parse_uint64(words[3]).value_or(0);
   if (out.shards == 0)
@@ -130,8 +184,7 @@ Result<std::size_t> parse_resize(std::span<const std::string> words, CommandLine
       out.stall_seconds = parse_uint64(words[at + 1]).value_or(0);
     }
   }
-  if (out.stall_seconds == 0 || out.stall_seconds > kLongestStall)
-    return Error("--stall-timeout needs a number of seconds, up to one day");
+  if (auto valid = check_stall_timeout(out.stall_seconds); !valid) return valid.error();
   return at - 1;
 }
 
@@ -174,6 +227,10 @@ Result<CommandLine> parse_command_line(std::span<const std::string> words) {
     out.checked_server = words[2];
     out.backup_path = words[3];
     words = words.subspan(3);
+  } else if (name == "--copy") {
+    auto rest = parse_copy(words, out);
+    if (!rest) return rest.error();
+    words = without_flags = std::move(*rest);
   } else if (name == "--resize") {
     const auto last = parse_resize(words, out);
     if (!last) return last.error();
@@ -220,6 +277,15 @@ std::string help_text(std::string_view program) {
       "  --allow-incomplete            Continue if a shard or other data is missing, and then exit with 2\n";
   text += "  --before-last-flush           Restore an AOF up to its last FLUSHALL or FLUSHDB\n";
   text += "  --slots <ranges>              Restore only these empty slots, such as 0-5460,6000\n";
+  text += "\nOptions of --copy:\n";
+  text += "  --fence                       Make the source refuse writes at the cutover\n";
+  text += "  --cutover                     Cut over after the scan, without SIGUSR1\n";
+  text += "  --resume                      Continue an interrupted copy\n";
+  text += "  --source-db <number>          Copy only this database, into database 0\n";
+  text += "  --source-config <file>        Read the source's password and TLS settings from this file\n";
+  text += "  --max-keys-per-second <keys>  Limit the load before the cutover\n";
+  text += "  --stall-timeout <seconds>     Fail if a node is unreachable for this long (default: 300)\n";
+  text += "  The source's password is in SKEIN_SOURCE_PASSWORD, and the target's in REDISCLI_AUTH.\n";
   text += "\nOptions of --resize:\n";
   text += "  --remove <host:port,...>      Move all data off these nodes, and reset them\n";
   text += "  --stall-timeout <seconds>     Fail after this long without progress (default: 300)\n";
@@ -232,6 +298,7 @@ std::string help_text(std::string_view program) {
   text += "  " + name + " /etc/skein/sentinel.conf --sentinel\n";
   text += "  " + name + " --check-takeover 127.0.0.1:6379 /etc/redis/redis.conf\n";
   text += "  " + name + " --backup 127.0.0.1:7000 /var/backups/monday\n";
+  text += "  " + name + " --copy old.example:6379 127.0.0.1:7000 --fence\n";
   return text;
 }
 

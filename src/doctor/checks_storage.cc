@@ -57,6 +57,12 @@ std::optional<Problem> last_snapshot_failed(const NodeCondition& node) {
 
 std::optional<Problem> restore_is_unfinished(const NodeCondition& node) {
   if (node.restore_marker.empty()) return std::nullopt;
+  if (node.restore_marker.find("copy") != std::string::npos)
+    return Problem{
+        "a live copy is still running or was interrupted, so keys may be missing or outdated",
+        fmt::format(
+            "let skein-server --copy finish, or run it again with --resume. To keep the data as it is, run DEL {}",
+            node.restore_marker)};
   return Problem{
       "a restore is still running or was interrupted, so keys may be missing or incomplete",
       fmt::format("let skein-server --restore finish, or run it again. To keep the data as it is, run DEL {}",

@@ -137,6 +137,7 @@ int run_program(int argc, char** argv) {
     case CommandLine::Task::kCheckTakeover: return run_takeover_check(*command_line, standard_input);
     case CommandLine::Task::kBackup:
     case CommandLine::Task::kRestore: return run_backup_task(*command_line, standard_input);
+    case CommandLine::Task::kCopy: return run_copy_task(*command_line, standard_input);
     case CommandLine::Task::kResize: return run_resize_task(*command_line, standard_input);
     case CommandLine::Task::kTestMemory: return try_memory(command_line->test_megabytes);
     case CommandLine::Task::kServe: break;

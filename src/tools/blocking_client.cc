@@ -13,12 +13,12 @@
 
 namespace skein {
 
-Result<Login> parse_login(const std::string& named, const Settings& settings) {
+Result<Login> parse_login(const std::string& named, const Settings& settings, const char* password_variable) {
   // Only an @ before the first colon ends a user name. A later one introduces the cluster bus port.
   const std::size_t at = std::string_view(named).substr(0, named.find(':')).find('@');
   const auto address = parse_server_address(at != std::string::npos ? named.substr(at + 1) : named);
   if (!address) return address.error();
-  const char* const given = std::getenv("REDISCLI_AUTH");
+  const char* const given = std::getenv(password_variable);
   Login login{*address, at != std::string::npos ? named.substr(0, at) : "",
               given != nullptr ? given : settings.requirepass};
   // masteruser is the last choice, because it rarely has the necessary ACL permissions.
@@ -32,7 +32,7 @@ Result<Login> parse_login(const std::string& named, const Settings& settings) {
     login.fallback_user = settings.masteruser;
     login.fallback_password = settings.masterauth;
   }
-  login.is_from_settings = given == nullptr;
+  if (given == nullptr) login.unset_variable = password_variable;
   if (address->port == settings.tls_port || (settings.tls_replication && address->port != settings.port)) {
     if (auto entered = DiskConfigFiles().enter_directory(settings.dir.empty() ? "." : settings.dir); !entered)
       return entered.error().within(settings.dir);
@@ -56,10 +56,10 @@ Result<void> BlockingClient::connect(const Login& login, const ServerAddress& ad
   const auto is_rejected = [&] { return client_.failure() == RespClient::Failure::kLogin; };
   if (!log_in(login.user, login.password) && !(is_rejected() && !login.fallback_password.empty() &&
                                                log_in(login.fallback_user, login.fallback_password))) {
-    if (!is_rejected() || !login.is_from_settings) return last_error();
-    return Error(
-        client_.why() +
-        " (CLUSTER APPLY and ACL SETUSER do not update requirepass in a configuration file; put the current password in REDISCLI_AUTH)");
+    if (!is_rejected() || login.unset_variable.empty()) return last_error();
+    return Error(fmt::format(
+        "{} (CLUSTER APPLY and ACL SETUSER do not update requirepass in a configuration file; put the current password in {})",
+        client_.why(), login.unset_variable));
   }
   has_replied_ = !login.password.empty();
   return {};

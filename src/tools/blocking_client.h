@@ -25,12 +25,13 @@ struct Login {
   // masteruser and masterauth, which are tried if the server rejects the configuration's requirepass.
   std::string fallback_user{};
   std::string fallback_password{};
-  bool is_from_settings = false;
+  std::string_view unset_variable{};  // The environment variable that would override the settings' password.
 };
 
-// Parses [user@]host:port. The password comes from REDISCLI_AUTH or the settings. TLS is used if a replica
-// with these settings would use it.
-[[nodiscard]] Result<Login> parse_login(const std::string& named, const Settings& settings);
+// Parses [user@]host:port. The password comes from the environment variable or the settings. TLS is used if a
+// replica with these settings would use it.
+[[nodiscard]] Result<Login> parse_login(const std::string& named, const Settings& settings,
+                                        const char* password_variable = "REDISCLI_AUTH");
 
 [[nodiscard]] inline bool mentions(const Error& error, std::string_view text) {
   return error.message().find(text) != std::string::npos;
@@ -58,6 +59,10 @@ class BlockingClient {
   Result<std::vector<Reply>> receive(std::size_t count);
   // Returns the next bytes of input. They stay valid until the next call.
   Result<std::string_view> read();
+  // Returns whether the connection is unusable, as opposed to a command having failed.
+  [[nodiscard]] bool has_failed() const {
+    return client_.failure() && client_.failure() != RespClient::Failure::kLogin;
+  }
 
  private:
   // The reply limits are high enough for a SCAN reply with very long keys.

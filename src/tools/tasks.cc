@@ -17,6 +17,7 @@
 #include "blocking_client.h"
 #include "check/config_check.h"
 #include "check/takeover_check.h"
+#include "copy/copy.h"
 #include "resize/resize.h"
 
 namespace skein {
@@ -74,6 +75,19 @@ std::string describe_configured_survival(const Settings& settings) {
   if (settings.cluster_replica_no_failover || (!settings.cluster_enabled && settings.replica_priority == 0))
     text += " A failover needs another node, because this file forbids the promotion of this one.";
   return text;
+}
+
+// The target's settings and password must never be used for the source.
+Result<Login> read_source_login(const CopyOptions& options) {
+  DiskConfigFiles files;
+  const std::string here = files.directory();
+  CommandLine command_line;
+  command_line.config_file = options.source_config;
+  const auto loaded = load_config(command_line, std::nullopt, files);
+  auto login = loaded ? parse_login(options.source, loaded->config.settings(), "SKEIN_SOURCE_PASSWORD")
+                      : loaded.error();
+  if (auto returned = files.enter_directory(here); !returned) return returned.error().within(here);
+  return login;
 }
 
 }  // namespace
@@ -155,6 +169,26 @@ int run_backup_task(const CommandLine& command_line, const std::optional<std::st
     fmt::print(
         stderr,
         "--restore ignores rdb-skip-unsupported. Start a standalone server with that setting on a copy of the files, and use --backup on it\n");
+  return 1;
+}
+
+int run_copy_task(const CommandLine& command_line, const std::optional<std::string>& standard_input) {
+  std::signal(SIGPIPE, SIG_IGN);
+  const auto outcome = [&]() -> Result<void> {
+    const auto source = read_source_login(command_line.copy);
+    if (!source) return source.error().within("the source");
+    DiskConfigFiles files;
+    const auto loaded = load_config(command_line, standard_input, files);
+    const auto target =
+        loaded ? parse_login(command_line.checked_server, loaded->config.settings()) : loaded.error();
+    if (!target) return target.error().within("the target");
+    return copy_live(*source, *target, command_line.copy, seconds(command_line.stall_seconds));
+  }();
+  if (outcome) return 0;
+  fmt::print(stderr, "The copy failed: {}\n", outcome.error().message());
+  if (mentions(outcome.error(), "NOAUTH"))
+    fmt::print(stderr,
+               "Put the source's password in SKEIN_SOURCE_PASSWORD, and the target's in REDISCLI_AUTH\n");
   return 1;
 }
 

@@ -142,6 +142,9 @@ integration_test(hostile/hostile_test 300 SERIAL)
 integration_test(hostile/stranger_replica_test 120)
 integration_test(hostile/stranger_test 120 SERIAL)
 
+integration_test(live_copy/copy_test 180 AREA persistence SHARDS 3)
+integration_test(live_copy/job_queues_test 120 NAME copy_job_queues_test AREA persistence EXTRA_TOOLS)
+
 integration_test(manual/command_list_test 30)
 integration_test(manual/guide_test 600)
 integration_test(manual/links_test 30 QUICK)

@@ -6,6 +6,7 @@
 
 #include <skein/base/result.h>
 
+#include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
@@ -14,6 +15,16 @@ namespace skein {
 
 // The directives whose default is CommandLine::password.
 inline constexpr std::string_view kPasswordDirectives[] = {"requirepass", "masterauth"};
+
+struct CopyOptions {
+  std::string source;
+  std::string source_config;       // --source-config
+  bool fences = false;             // --fence
+  bool cuts_over_at_once = false;  // --cutover
+  bool resumes = false;            // --resume
+  std::optional<int> source_db;
+  std::optional<std::uint64_t> keys_per_second;
+};
 
 struct CommandLine {
   enum class Task {
@@ -25,6 +36,7 @@ struct CommandLine {
     kCheckTakeover,
     kBackup,
     kRestore,
+    kCopy,
     kResize,
     kTestMemory
   };
@@ -36,7 +48,7 @@ struct CommandLine {
   std::string options;             // the other words as lines of configuration
   bool sentinel = false;           // --sentinel, or started under a name with "sentinel"
   std::size_t test_megabytes = 0;  // of --test-memory
-  std::string checked_server;      // of --check-takeover, --backup and --restore
+  std::string checked_server;      // of --check-takeover, --backup and --restore; the target of --copy
   std::string backup_path;         // of --backup and --restore
   bool allow_incomplete = false;   // --allow-incomplete
   bool before_last_flush = false;  // --before-last-flush
@@ -45,7 +57,9 @@ struct CommandLine {
   // The arguments of --resize. `checked_server` lists the nodes that stay.
   std::size_t shards = 0;
   std::string removed_nodes;
-  std::size_t stall_seconds = 300;
+  std::size_t stall_seconds = 300;  // Also for --copy.
+
+  CopyOptions copy;
 };
 
 // `words[0]` is the program as it was started. Refuses only what names no task: a

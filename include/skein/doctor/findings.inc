@@ -175,8 +175,7 @@ FINDING(kNotFormed, kCritical, "The cluster or group is not formed yet",
         "[adoption](replica-groups.md#an-interrupted-conversion) to be decided. If a node that was chosen as "
         "a primary was lost before it took its slots, run `redis-cli --cluster fix <any node>`.\n\n"
         "A seed that starts from a standalone server's dump can have keys in every slot. It then serves "
-        "clients alone, because no slots remain for the other shards. [Start with one "
-        "shard](../guide/migrating-from-redis.md#from-a-standalone-redis-to-a-cluster) instead.",
+        "clients alone, because no slots remain for the other shards. Start with `cluster-shards 1` and rebalance afterward, or use a [live copy](live-copy.md).",
         kAbsence, kOutage)
 FINDING(kSlotsWithoutOwner, kCritical, "Some keys have no primary",
         "This node knows no owner for the listed slots.\n\n"
@@ -300,7 +299,7 @@ FINDING(kSettingsNotApplied, kCritical, "Nodes do not apply the shared settings"
         "by themselves. They have the feature off, could not apply a name, or have the settings of another "
         "cluster.")
 FINDING(kRestoreUnfinished, kWarning, "A restore has not finished",
-        "[`--restore`](backup.md#restore) is still running or was interrupted.")
+        "[`--restore`](backup.md#restore) or [`--copy`](live-copy.md) is still running or was interrupted.")
 FINDING(kNewerDataDiscarded, kWarning, "Data was discarded that no other node may have",
         "A full sync or the loss of slots has removed data that no other node is known to have. The finding "
         "ends when you move the [kept copy](kept-copies.md#last-copies) away or restart the node, or after a "

@@ -1,4 +1,4 @@
-// The key that shows that a restore is running or was interrupted.
+// The keys that show that a restore or a live copy is running or was interrupted.
 #pragma once
 
 #include <string_view>
@@ -9,5 +9,8 @@ namespace skein::backup {
 // value holds the backup's checksums, so that a later run can recognize an interrupted restore of the same
 // backup.
 inline constexpr std::string_view kRestoreMarker = "skein:restore-in-progress";
+// --copy does the same with this key. Its value is described in tools/copy/marker.h.
+inline constexpr std::string_view kCopyMarker = "skein:copy-in-progress";
+inline constexpr std::string_view kMarkers[] = {kRestoreMarker, kCopyMarker};
 
 }  // namespace skein::backup

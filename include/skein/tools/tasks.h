@@ -1,4 +1,4 @@
-// Runs --check-config, --check-takeover, --backup, --restore and --resize. Each function prints its
+// Runs --check-config, --check-takeover, --backup, --restore, --copy and --resize. Each function prints its
 // findings and returns the process exit code.
 #pragma once
 
@@ -16,6 +16,8 @@ struct CommandLine;
 // Runs --backup or --restore.
 [[nodiscard]] int run_backup_task(const CommandLine& command_line,
                                   const std::optional<std::string>& standard_input);
+[[nodiscard]] int run_copy_task(const CommandLine& command_line,
+                                const std::optional<std::string>& standard_input);
 [[nodiscard]] int run_resize_task(const CommandLine& command_line,
                                   const std::optional<std::string>& standard_input);
 

@@ -86,8 +86,10 @@ void KeyspaceReport::fill(NodeCondition& node) const {
     node.container_memory = {.limit = container_limit(), .maxmemory = maxmemory};
   parts_.discarded_data.fill(node);
   node.kept_copy_error = parts_.loaded_keys.error();
-  if (const Database& db = parts_.keyspace.db(0); db.peek(db.ref(backup::kRestoreMarker)) != nullptr)
-    node.restore_marker = backup::kRestoreMarker;
+  for (const std::string_view marker : backup::kMarkers) {
+    if (const Database& db = parts_.keyspace.db(0); db.peek(db.ref(marker)) != nullptr)
+      node.restore_marker = marker;
+  }
   if (const Fragmentation& memory = parts_.defrag.fragmentation();
       should_suggest_defrag(parts_.config.settings(), memory))
     node.fragmentation = {.allocated = memory.allocated, .wasted = memory.wasted};

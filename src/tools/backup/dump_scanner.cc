@@ -33,7 +33,9 @@ void DumpSummary::count_key(int db, const Entry& entry, UnixMillis now) {
   key_samples[slot.value] =
       std::max(key_samples[slot.value], skein::crc32c(static_cast<std::uint32_t>(db), entry.key()));
   if (is_module_type(entry.type())) module_slots[module_of(entry.type())].set(slot);
-  if (db == 0 && entry.key() == backup::kRestoreMarker) has_restore_marker = true;
+  for (const std::string_view key : backup::kMarkers) {
+    if (db == 0 && entry.key() == key) marker = key;
+  }
 }
 
 void DumpSummary::set_position(const RdbFacts& facts) {
@@ -55,10 +57,10 @@ void DumpSummary::set_position(const RdbFacts& facts) {
 }
 
 void warn_of_unfinished_restore(std::string_view origin, const DumpSummary& summary) {
-  if (summary.has_restore_marker)
-    print_warning(
-        fmt::format("{} has the key {}, so its data comes from an unfinished restore and may lack keys",
-                    origin, backup::kRestoreMarker));
+  if (!summary.marker.empty())
+    print_warning(fmt::format("{} has the key {}, so its data comes from an unfinished {} and may lack keys",
+                              origin, summary.marker,
+                              summary.marker == backup::kCopyMarker ? "copy" : "restore"));
 }
 
 DumpScanner::DumpScanner(const SlotBitmap& slots, UnixMillis now,

@@ -29,8 +29,8 @@ struct DumpSummary {
       module_slots;  // The same for the keys of each built-in module.
   std::vector<std::string> libraries;
   std::optional<ReplicationId> replication_id;
-  UnixMillis created{};  // When the snapshot began, rounded down to a second. It is 0 if unknown.
-  bool has_restore_marker = false;
+  UnixMillis created{};     // When the snapshot began, rounded down to a second. It is 0 if unknown.
+  std::string_view marker;  // The key of an unfinished restore or copy, if there is one.
   // The highest hash of an unexpired key's name in each slot. It is empty if there are no such keys.
   std::vector<std::uint32_t> key_samples;
   DatasetPosition position;

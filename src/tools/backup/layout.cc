@@ -52,23 +52,10 @@ Result<std::vector<NodesLine>> parse_group_nodes(std::string_view info, bool use
   return lines;
 }
 
-// Connects to `address` and returns its parsed CLUSTER NODES reply. A standalone server is described as one
-// node that has all slots and no ID.
-Result<std::vector<NodesLine>> connect_and_list_nodes(BlockingClient& client, const Login& login,
-                                                      const ServerAddress& address) {
-  if (auto connected = client.connect(login, address); !connected) return connected.error();
-  const auto reply = client.call({"CLUSTER", "NODES"});
-  if (reply) return parse_cluster_nodes(reply->text);
-  if (is_unavailable_command(reply.error()) && answers_as_sentinel(client))
-    return Error(
-        "it is a Sentinel, which has no data. Name the primary, whose address SENTINEL GET-MASTER-ADDR-BY-NAME returns");
-  if (!mentions(reply.error(), "cluster support disabled")) return reply.error();
-  // A user without the permission for INFO can still back up the server that the command line names.
-  if (const auto info = client.call({"INFO", "cluster"})) {
-    if (auto group = parse_group_nodes(info->text, login.tls != nullptr); !group || !group->empty())
-      return group;
-  }
-  return std::vector{NodesLine{{.address = address, .slots = backup::every_slot()}, "myself", ""}};
+std::size_t count_replicas(const std::vector<NodesLine>& lines, const LiveShard& shard) {
+  return static_cast<std::size_t>(std::ranges::count_if(lines, [&](const NodesLine& line) {
+    return !is_myself(line) && line.primary == shard.node_id && line.flags.find("fail") == std::string::npos;
+  }));
 }
 
 Result<ShardConnection> connect_at(const Login& login, const ServerAddress& address,
@@ -84,18 +71,56 @@ Result<ShardConnection> connect_at(const Login& login, const ServerAddress& addr
   LiveShard shard = own->shard;
   shard.address = expected.address;
   shard.is_named = expected.is_named;
-  shard.replicas = static_cast<std::size_t>(std::ranges::count_if(*lines, [&](const NodesLine& line) {
-    return !is_myself(line) && line.primary == shard.node_id && line.flags.find("fail") == std::string::npos;
-  }));
+  shard.replicas = count_replicas(*lines, shard);
   return ShardConnection{std::move(client), std::move(shard)};
+}
+
+Error describe_migration(const LiveShard& shard) {
+  return Error("it is migrating slots. Wait for the resharding to finish").within(name_of(shard));
 }
 
 Result<void> check_not_migrating(const ShardConnection& primary) {
   if (!primary.shard.has_open_slots && !has_running_migration(*primary.client)) return {};
-  return Error("it is migrating slots. Wait for the resharding to finish").within(name_of(primary.shard));
+  return describe_migration(primary.shard);
 }
 
 }  // namespace
+
+Result<std::vector<NodesLine>> connect_and_list_nodes(BlockingClient& client, const Login& login,
+                                                      const ServerAddress& address) {
+  if (auto connected = client.connect(login, address); !connected) return connected.error();
+  const auto reply = client.call({"CLUSTER", "NODES"});
+  if (reply) return parse_cluster_nodes(reply->text);
+  if (is_unavailable_command(reply.error()) && answers_as_sentinel(client))
+    return Error(
+        "it is a Sentinel, which has no data. Name the primary, whose address SENTINEL GET-MASTER-ADDR-BY-NAME returns");
+  // Managed services remove the command from standalone servers.
+  if (!mentions(reply.error(), "cluster support disabled") && !mentions(reply.error(), "unknown command"))
+    return reply.error();
+  // A user without the permission for INFO can still back up the server that the command line names.
+  if (const auto info = client.call({"INFO", "cluster"})) {
+    if (value_in_info(info->text, "cluster_enabled") == "1") return reply.error();
+    if (auto group = parse_group_nodes(info->text, login.tls != nullptr); !group || !group->empty())
+      return group;
+  } else if (mentions(reply.error(), "unknown command")) {
+    return reply.error();
+  }
+  return std::vector{NodesLine{{.address = address, .slots = backup::every_slot()}, "myself", ""}};
+}
+
+Result<std::size_t> recheck_shard(BlockingClient& client, const LiveShard& shard, LayoutCheck check) {
+  if (shard.config_epoch.empty()) return std::size_t{0};
+  // A migration that ends between the two commands shows in the slots.
+  if (check == LayoutCheck::kMigrations && has_running_migration(client)) return describe_migration(shard);
+  const auto reply = client.call({"CLUSTER", "NODES"});
+  const auto lines = reply ? parse_cluster_nodes(reply->text) : reply.error();
+  if (!lines) return lines.error().within(name_of(shard));
+  const auto own = std::ranges::find_if(*lines, is_myself);
+  if (own != lines->end() && own->shard.has_open_slots) return describe_migration(shard);
+  if (own == lines->end() || own->shard.slots != shard.slots || own->shard.config_epoch != shard.config_epoch)
+    return Error("its slots or its config epoch have changed").within(name_of(shard));
+  return count_replicas(*lines, shard);
+}
 
 std::string name_of(const LiveShard& shard) {
   return fmt::format("{}:{}", shard.address.host, shard.address.port);

@@ -27,6 +27,14 @@ struct ShardConnection {
   LiveShard shard;  // The primary's current view of its shard.
 };
 
+struct NodesLine;
+
+// Connects to `address` and returns its parsed CLUSTER NODES reply. A standalone server is described as one
+// node that has all slots and no ID.
+[[nodiscard]] Result<std::vector<NodesLine>> connect_and_list_nodes(BlockingClient& client,
+                                                                    const Login& login,
+                                                                    const ServerAddress& address);
+
 // Connects to the shard's primary, and verifies its node ID on that connection.
 [[nodiscard]] Result<ShardConnection> connect_to_primary(const Login& login, const LiveShard& shard,
                                                          seconds timeout = seconds{10});
@@ -38,6 +46,14 @@ struct ShardConnection {
 
 // Returns whether these primaries still own the same slots in the same config epochs.
 [[nodiscard]] Result<bool> is_layout_unchanged(const Login& login, const std::vector<LiveShard>& shards);
+
+// The check for atomic slot migrations is optional, because Redis counts it as an error reply.
+enum class LayoutCheck : std::uint8_t { kSlots, kMigrations };
+
+// Fails if the primary on this connection has other slots or another config epoch than `shard`, or is
+// migrating slots. Returns the number of its working replicas. Outside a cluster, it returns 0 at once.
+[[nodiscard]] Result<std::size_t> recheck_shard(BlockingClient& client, const LiveShard& shard,
+                                                LayoutCheck check);
 
 // Returns host:port.
 [[nodiscard]] std::string name_of(const LiveShard& shard);

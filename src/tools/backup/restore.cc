@@ -1,5 +1,6 @@
 #include "restore.h"
 
+#include <algorithm>
 #include <deque>
 
 #include <fmt/format.h>
@@ -108,7 +109,7 @@ class Restore {
       for (const RestoreSource& source : sources_) slots = slots | source.summary().module_slots[module];
       for (ShardWriter& writer : writers_) {
         if ((slots & writer.link().shard().slots).empty()) continue;
-        if (auto able = writer.check_module(module); !able) return able;
+        if (auto able = writer.check_module(module, "backup"); !able) return able;
       }
     }
     return {};
@@ -182,7 +183,7 @@ class Restore {
   }
 
   Result<void> write_key(int db, const Entry& entry) {
-    if (db == 0 && entry.key() == backup::kRestoreMarker) return {};
+    if (db == 0 && std::ranges::count(backup::kMarkers, entry.key()) > 0) return {};
     const UnixMillis now = read_wall_clock();
     if (entry.expired_at(now)) {
       ++expired_keys_;

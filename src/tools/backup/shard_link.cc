@@ -13,18 +13,17 @@
 namespace skein {
 
 Result<void> ShardLink::connect() {
-  constexpr seconds kReplyTimeout{120};
   client_.reset();
-  auto primary = connect_to_primary(login_, shard_, kReplyTimeout);
+  auto primary = connect_to_primary(login_, shard_, use_.timeout);
   if (!primary) return primary.error().within(name_of(shard_));
   if (primary->shard.slots != shard_.slots)
-    return Error(name_of(shard_) + ": its slots changed during the restore");
+    return Error(fmt::format("{}: its slots changed during the {}", name_of(shard_), use_.activity));
   const auto info = primary->client->call({"INFO", "server"});
   if (!info) return info.error().within(name_of(shard_));
   const std::string run_id = value_in_info(info->text, "run_id");
   if (!run_id_.empty() && run_id != run_id_)
-    return Error(name_of(shard_) +
-                 ": it restarted during the restore, or another server answers at that address");
+    return Error(fmt::format("{}: it restarted during the {}, or another server answers at that address",
+                             name_of(shard_), use_.activity));
   run_id_ = run_id;
   if (db_ != 0) {
     if (auto selected = primary->client->call({"SELECT", Digits(db_)}); !selected)
@@ -52,12 +51,13 @@ Result<void> ShardLink::receive_replies() {
     client_.reset();
     return replies.error().within(name_of(shard_));
   }
+  for (const Reply& reply : *replies) successful_writes_ += reply.kind != Reply::Kind::kError ? 1 : 0;
   for (const Reply& reply : *replies) {
     if (reply.kind == Reply::Kind::kError)
       return Error(fmt::format(
           "{} replied {}{}", name_of(shard_), quote(reply.text.substr(0, 512)),
           reply.text.starts_with("ERR DUMP payload version")
-              ? ". That server is too old for a value: a restore needs Redis 7.0, and Redis 7.4 or Valkey 9 for hash field TTLs"
+              ? ". That server is too old for a value: the target needs Redis 7.0, and Redis 7.4 or Valkey 9 for hash field TTLs"
               : ""));
   }
   return {};
@@ -95,8 +95,15 @@ Result<Reply> ShardLink::call(const BlockingClient::Words& arguments) {
   if (auto flushed = flush(); !flushed) return flushed.error();
   if (auto connected = ensure_connected(); !connected) return connected.error();
   auto reply = client_->call(arguments);
+  if (client_->has_failed()) client_.reset();
   if (!reply) return reply.error().within(name_of(shard_));
   return reply;
+}
+
+Result<std::size_t> ShardLink::recheck(LayoutCheck check) {
+  if (auto flushed = flush(); !flushed) return flushed.error();
+  if (auto connected = ensure_connected(); !connected) return connected.error();
+  return recheck_shard(*client_, shard_, check);
 }
 
 Result<void> ShardLink::select(int db) {

@@ -54,15 +54,15 @@ Result<void> ShardWriter::begin() {
   return {};
 }
 
-Result<void> ShardWriter::check_module(ModuleIndex index) {
+Result<void> ShardWriter::check_module(ModuleIndex index, std::string_view origin) {
   const BuiltinModule& module = kBuiltinModules[index];
   const auto probe = link_.call({module.probe_command});
   if (!probe && mentions(probe.error(), "builtin-modules")) {
-    print_warning(fmt::format("clients of {} can use the restored {} only if builtin-modules includes {}",
-                              name_of(link_.shard()), module.values, module.name));
+    print_warning(fmt::format("clients of {} can use the {}'s {} only if builtin-modules includes {}",
+                              name_of(link_.shard()), origin, module.values, module.name));
   } else if (!probe && mentions(probe.error(), "unknown command")) {
-    return Error(fmt::format("{} cannot load the backup's {}. Upgrade that server", name_of(link_.shard()),
-                             module.values));
+    return Error(fmt::format("{} cannot load the {}'s {}. Upgrade that server", name_of(link_.shard()),
+                             origin, module.values));
   }
   const auto replica = link_.read_info("replication", fmt::format("replica_without_{}", module.name));
   if (!replica) return replica.error();
@@ -115,6 +115,16 @@ Result<void> ShardWriter::write(int db, const Entry& entry, UnixMillis now) {
   // Do not count a hash with field TTLs, because the key disappears when its last field expires.
   if (!entry.has_expiring_fields())
     ++keys_by_expiry_minute_[entry.has_expiry() ? std::min(minute_of(entry.expiry()), horizon) : horizon];
+  return replace(db, entry);
+}
+
+Result<void> ShardWriter::remove(int db, std::string_view key) {
+  if (auto selected = link_.select(db); !selected) return selected;
+  link_.add({"UNLINK", key});
+  return link_.has_failed() ? link_.flush() : Result<void>();
+}
+
+Result<void> ShardWriter::replace(int db, const Entry& entry) {
   if (auto selected = link_.select(db); !selected) return selected;
   if (!is_large_value(entry)) {
     write_whole(entry);
@@ -173,19 +183,26 @@ bool ShardWriter::await_fsync() {
   return synced && !synced->parts.empty() && synced->parts.front().number == 1;
 }
 
+Result<bool> ShardWriter::wait_for_replicas(std::size_t wanted, milliseconds timeout) {
+  write_temporary_key();
+  const auto count = static_cast<std::int64_t>(wanted);
+  const auto reached = link_.call({"WAIT", Digits(count), Digits(timeout.count())});
+  if (!reached) return reached.error();
+  return reached->number >= count;
+}
+
 Result<void> ShardWriter::await_replicas() {
-  auto wanted = static_cast<std::int64_t>(link_.shard().replicas);
+  std::size_t wanted = link_.shard().replicas;
   // Outside a cluster, only INFO lists the replicas.
   if (link_.shard().config_epoch.empty()) {
     const auto info = link_.call({"INFO", "replication"});
     if (!info) return info.error();
-    wanted = std::ssize(parse_replicas(info->text));
+    wanted = parse_replicas(info->text).size();
   }
   if (wanted == 0 || have_replicas_lagged_) return {};
-  write_temporary_key();
-  const auto reached = link_.call({"WAIT", Digits(wanted), "30000"});
+  const auto reached = wait_for_replicas(wanted, seconds{30});
   if (!reached && !is_unavailable_command(reached.error())) return reached.error();
-  have_replicas_lagged_ = !reached || reached->number < wanted;
+  have_replicas_lagged_ = !reached || !*reached;
   if (!reached) {
     print_warning(reached.error().message() + ". Without +wait, the replicas may not have all keys yet");
   } else if (have_replicas_lagged_) {

@@ -1,6 +1,5 @@
 #include "target_saves.h"
 
-#include <cstdio>
 #include <list>
 #include <thread>
 
@@ -10,6 +9,7 @@
 #include <skein/base/text.h>
 
 #include "node_replies.h"
+#include "progress.h"
 
 namespace skein {
 
@@ -75,8 +75,7 @@ class NodeSave {
     const auto begun = send_({"BGSAVE"});
     if (begun) {
       save_began_ = number("server_time_usec") / 1'000'000;
-      fmt::print("Waiting for {} to save\n", name_);
-      std::fflush(stdout);
+      print_line(fmt::format("Waiting for {} to save", name_));
     } else if (!mentions(begun.error(), "in progress") && !mentions(begun.error(), "child process")) {
       return begun.error();
     }
@@ -132,7 +131,8 @@ Result<void> add_saves(const Login& login, ShardWriter& shard, std::list<NodeSav
 
 }  // namespace
 
-Result<void> save_target(const Login& login, std::deque<ShardWriter>& shards) {
+Result<void> save_target(const Login& login, std::deque<ShardWriter>& shards,
+                         const std::function<Result<void>(milliseconds)>& wait) {
   std::list<NodeSave> saves;
   for (ShardWriter& shard : shards) {
     if (auto added = add_saves(login, shard, saves); !added) return added;
@@ -144,7 +144,7 @@ Result<void> save_target(const Login& login, std::deque<ShardWriter>& shards) {
     if (is_unavailable_command(done.error())) {
       print_warning(
           done.error().message() +
-          ". The keys may not be on that node's disk yet. Run BGSAVE there, and allow +config|get +bgsave for the next restore");
+          ". The keys may not be on that node's disk yet. Run BGSAVE there, and allow +config|get +bgsave for the next time");
     } else if (save.is_primary() && outcome) {
       outcome = done.error();
     } else {
@@ -155,7 +155,11 @@ Result<void> save_target(const Login& login, std::deque<ShardWriter>& shards) {
   for (milliseconds pause{10};; pause = std::min(2 * pause, milliseconds{500})) {
     saves.remove_if(advance);
     if (saves.empty()) return outcome;
-    std::this_thread::sleep_for(pause);
+    if (!wait) {
+      std::this_thread::sleep_for(pause);
+    } else if (auto waited = wait(pause); !waited) {
+      return waited;
+    }
   }
 }
 

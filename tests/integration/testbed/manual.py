@@ -8,12 +8,12 @@ from .servers import REPOSITORY
 DOCS = REPOSITORY / "docs"
 
 
-def script_of(page, section=None, folder="guide"):
-    """Returns the concatenated `sh` code blocks of a page, or of one of its sections."""
+def script_of(page, section=None, folder="guide", language="sh"):
+    """Returns the concatenated code blocks of a page, or of one of its sections."""
     text = (DOCS / folder / f"{page}.md").read_text()
     if section:
         text = text.split(f"\n## {section}\n")[1].split("\n## ")[0]
-    return "".join(re.findall(r"^```sh\n(.*?)^```", text, flags=re.MULTILINE | re.DOTALL))
+    return "".join(re.findall(rf"^```{language}\n(.*?)^```", text, flags=re.MULTILINE | re.DOTALL))
 
 
 def indented_commands(page, heading):

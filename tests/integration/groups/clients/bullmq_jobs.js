@@ -2,7 +2,7 @@
 const { setTimeout: sleep } = require('timers/promises');
 const { Queue, Worker } = require('bullmq');
 
-const connection = {
+const connection = process.env.STANDALONE_PORT ? { host: '127.0.0.1', port: process.env.STANDALONE_PORT, db: Number(process.env.DATABASE) } : {
   name: 'mymaster', sentinels: JSON.parse(process.env.SENTINELS), db: Number(process.env.DATABASE),
   sentinelCommandTimeout: 500, connectTimeout: 1000, socketTimeout: 15000,
 };
@@ -17,5 +17,10 @@ async function produce() {
   }
 }
 
+function work() {
+  const worker = new Worker('jobs', async (job) => console.log(job.data.name), { connection, runRetryDelay: 1000 }).on('error', report);
+  process.on('SIGTERM', () => worker.close().then(() => process.exit()));
+}
+
 if (process.argv[2] === 'produce') produce();
-else new Worker('jobs', async (job) => console.log(job.data.name), { connection, runRetryDelay: 1000 }).on('error', report);
+else work();

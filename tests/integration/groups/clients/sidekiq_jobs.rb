@@ -6,7 +6,11 @@ $stdout.sync = true
 Redis.silence_deprecations = true
 Sidekiq.logger = Sidekiq::Logger.new($stderr, level: :warn)
 sentinels = JSON.parse(ENV["SENTINELS"], symbolize_names: true)
-Sidekiq.redis = {url: "redis://mymaster/#{ENV["DATABASE"]}", sentinels: sentinels}
+Sidekiq.redis = if ENV["STANDALONE_PORT"]
+  {url: "redis://127.0.0.1:#{ENV["STANDALONE_PORT"]}/#{ENV["DATABASE"]}"}
+else
+  {url: "redis://mymaster/#{ENV["DATABASE"]}", sentinels: sentinels}
+end
 
 class PrintJob
   include Sidekiq::Worker

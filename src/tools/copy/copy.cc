@@ -1,0 +1,116 @@
+#include "copy.h"
+
+#include <fmt/format.h>
+
+#include <skein/base/clock.h>
+
+#include "backup/target_saves.h"
+#include "session.h"
+
+namespace skein {
+
+namespace copy {
+
+namespace {
+
+std::string without_period(const Error& error) {
+  return error.message().substr(0, error.message().find_last_not_of('.') + 1);
+}
+
+class LiveCopy {
+ public:
+  explicit LiveCopy(Context& context) : context_(context), fence_(context) {}
+
+  Result<void> run() {
+    context_.healthy_at = read_boot_clock();
+    for (milliseconds pause = kFirstPause;; pause = std::min(2 * pause, kLongestPause)) {
+      const MonoTime began_at = read_boot_clock();
+      auto session = std::make_unique<Session>(context_, fence_);
+      const Result<void> copied = session->run();
+      if (copied) return save(session->target());
+      Result<void> retried = context_.count_failed_cutover(copied.error(), session->has_fenced());
+      if (retried) retried = check_retry(copied.error(), session->has_overflowed());
+      // The fence comes first, because the session may have to wait for an unresponsive node when it ends.
+      lift_fence();
+      session.reset();
+      if (context_.healthy_at > began_at) pause = kFirstPause;
+      if (retried) retried = context_.console.wait(pause);
+      if (!retried) return explain(retried.error());
+    }
+  }
+
+ private:
+  static constexpr milliseconds kFirstPause{100};
+  static constexpr milliseconds kLongestPause{1000};
+
+  // Returns the error that ends the copy, or announces the rescan.
+  Result<void> check_retry(const Error& error, bool has_overflowed) {
+    constexpr int kMostOverflows = 3;
+    const bool is_busy = mentions(error, "migrating slots") || mentions(error, "LOADING");
+    if (context_.console.has_failed() || is_permanent(error) || (!context_.has_begun && !is_busy))
+      return error;
+    if (has_overflowed && ++context_.overflows == kMostOverflows) return error;
+    // Both calls must run.
+    const bool has_source_moved = context_.source.take_progress();
+    if (context_.target.take_progress() || has_source_moved) context_.healthy_at = read_boot_clock();
+    if (read_boot_clock() - context_.healthy_at > context_.stall_timeout)
+      return error.within(fmt::format("there was no progress for {} s", context_.stall_timeout.count()));
+    if (std::exchange(last_cause_, error.message()) != error.message() || context_.healthy_at != warned_for_)
+      print_warning(error.message().substr(0, error.message().find(". ")) +
+                    ". The scan starts again as soon as possible");
+    warned_for_ = context_.healthy_at;
+    if (context_.has_begun) context_.console.enter(State::kScanning);
+    return {};
+  }
+
+  void lift_fence() {
+    if (!fence_.is_raised()) return;
+    const Result<void> lifted = fence_.lift();
+    if (lifted) return print_line("The fence is lifted");
+    context_.console.warn_once(
+        fmt::format("the fence could not be lifted everywhere: {}. A restart lifts it, and so does this:{}",
+                    without_period(lifted.error()), fence_.list_undo_commands(true)));
+  }
+
+  [[nodiscard]] Error explain(const Error& error) const {
+    std::string text = without_period(error);
+    if (!context_.has_begun) {
+      text += ". Nothing was written";
+    } else if (context_.can_resume) {
+      text += ". The target is incomplete. Fix the cause, and run the command again with --resume";
+    }
+    if (fence_.is_raised()) text += ". These nodes may still be fenced:" + fence_.list_undo_commands(true);
+    return Error(text);
+  }
+
+  Result<void> save(Target& target) {
+    Console& console = context_.console;
+    console.progress().pending = 0;
+    console.enter(State::kSaving);
+    const auto saved = save_target(context_.target.login(), target.writers(),
+                                   [&](milliseconds time) { return console.wait(time); });
+    if (!saved)
+      return Error(fmt::format(
+          "{}. The target had all keys and clients may have switched, but a crash can lose the keys. Fix the cause, and run BGSAVE on each of the target's nodes{}",
+          without_period(saved.error()), fence_.is_raised() ? ". The source stays fenced" : ""));
+    console.enter(State::kDone);
+    return {};
+  }
+
+  Context& context_;
+  Fence fence_;
+  std::string last_cause_;
+  MonoTime warned_for_{};
+};
+
+}  // namespace
+
+}  // namespace copy
+
+Result<void> copy_live(const Login& source, const Login& target, const CopyOptions& options,
+                       seconds stall_timeout) {
+  copy::Context context{options, stall_timeout, copy::Locator(source), copy::Locator(target)};
+  return copy::LiveCopy(context).run();
+}
+
+}  // namespace skein

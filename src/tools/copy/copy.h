@@ -1,0 +1,16 @@
+// --copy: copies a running server, group or cluster into another one, follows its changes, and cuts over.
+// docs/internals/live-copy.md explains why the target then equals the source.
+#pragma once
+
+#include <skein/config/command_line.h>
+
+#include "blocking_client.h"
+
+namespace skein {
+
+// Succeeds only if the target has equalled the source at the cutover, and has been saved. Handles SIGUSR1 and
+// the termination signals, and leaves them blocked.
+Result<void> copy_live(const Login& source, const Login& target, const CopyOptions& options,
+                       seconds stall_timeout);
+
+}  // namespace skein

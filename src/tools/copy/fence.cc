@@ -1,0 +1,193 @@
+#include "fence.h"
+
+#include <algorithm>
+#include <future>
+#include <mutex>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <skein/base/text.h>
+
+#include "node_replies.h"
+
+namespace skein::copy {
+
+namespace {
+
+constexpr std::string_view kReplicas = "min-replicas-to-write";
+constexpr std::string_view kMaxLag = "min-replicas-max-lag";
+constexpr std::string_view kImpossibleReplicas = "1000";
+constexpr std::string_view kDefaultMaxLag = "10";
+
+Result<Marker::WriteRule> read_write_rule(BlockingClient& client) {
+  const auto reply = client.call({"CONFIG", "GET", kReplicas, kMaxLag});
+  if (!reply) return reply.error();
+  Marker::WriteRule rule{std::string(reply->field(kReplicas)), std::string(reply->field(kMaxLag))};
+  if (rule.replicas.empty() || rule.max_lag.empty())
+    return Error(fmt::format("CONFIG GET does not show {}", kReplicas));
+  return rule;
+}
+
+// Returns whether only CLUSTER APPLY can change the directive on this node.
+bool is_shared(BlockingClient& client, std::string_view directive) {
+  constexpr std::string_view kIgnore = "cluster-settings-ignore";
+  const auto config = client.call({"CONFIG", "GET", "cluster-settings", kIgnore});
+  if (!config || config->field("cluster-settings") != "yes") return false;
+  for (std::string_view ignored = config->field(kIgnore); !ignored.empty();) {
+    if (const std::string_view name = take_until(' ', ignored); name == "*" || name == directive)
+      return false;
+  }
+  const auto list = client.call({"CLUSTER", "SETTINGS", "LIST"});
+  for (std::size_t i = 0; list && i + 1 < list->parts.size(); i += 2) {
+    if (list->parts[i].is_text("names"))
+      return std::ranges::count(list->parts[i + 1].parts, directive, &Reply::text) > 0;
+  }
+  return false;
+}
+
+}  // namespace
+
+BlockingClient::Words Fence::Setting::command(std::string_view value) const {
+  if (is_shared) return {"CLUSTER", "APPLY", "CONFIG", "SET", directive, value};
+  return {"CONFIG", "SET", directive, value};
+}
+
+Result<void> Fence::prepare(const ServerAddress& address, const NodeStatus& primary, bool is_primary) {
+  auto client = std::make_unique<BlockingClient>();
+  if (auto connected = client->connect(context_.source.login(), address); !connected) return connected;
+  const auto info = client->call({"INFO", "server", "replication"});
+  if (!info) return info.error();
+  const std::string run_id = value_in_info(info->text, "run_id");
+  if (is_primary
+          ? run_id != primary.run_id
+          : run_id == primary.run_id || value_in_info(info->text, "master_replid") != primary.replication_id)
+    return Error("it has not synced, or another server answers at that address");
+  auto rule = read_write_rule(*client);
+  if (!rule) return rule.error();
+  auto& unfenced = context_.marker.unfenced;
+  const bool is_fenced = rule->replicas == kImpossibleReplicas && !unfenced.empty();
+  // A shared setting survives a restart, which changes the run ID.
+  if (is_fenced) *rule = unfenced.contains(run_id) ? unfenced[run_id] : unfenced.begin()->second;
+  unfenced[run_id] = *rule;
+  Node& node = nodes_[name_of({.address = address})] =
+      Node{address, std::move(client), is_primary, true, is_fenced};
+  node.settings.push_back({kReplicas, rule->replicas, kImpossibleReplicas});
+  // The server ignores min-replicas-to-write while min-replicas-max-lag is 0.
+  if (rule->max_lag == "0") node.settings.push_back({kMaxLag, rule->max_lag, kDefaultMaxLag});
+  for (Setting& setting : node.settings) setting.is_shared = is_shared(*node.client, setting.directive);
+  return {};
+}
+
+Result<void> Fence::prepare(Source& source) {
+  for (auto& node : nodes_) node.second.is_current = false;
+  for (const SourceNode& primary : source.nodes()) {
+    const LiveShard& shard = primary.shard();
+    // The address on the command line may be the only route to a node, or lead to any node.
+    Result<void> prepared = Error("");
+    if (shard.is_named) prepared = prepare(context_.source.login().address, primary.status(), true);
+    if (!prepared) prepared = prepare(shard.address, primary.status(), true);
+    if (!prepared) return prepared.error().within(primary.name());
+    for (const ServerAddress& address : primary.status().replicas) {
+      prepared = prepare(address, primary.status(), false);
+      if (!prepared)
+        context_.console.warn_once(
+            fmt::format("the replica {} cannot be fenced, and would accept writes after a failover: {}",
+                        name_of({.address = address}), prepared.error().message()));
+    }
+  }
+  return {};
+}
+
+Result<void> Fence::rehearse() {
+  for (auto& [name, node] : nodes_) {
+    if (!node.is_current) continue;
+    for (const Setting& setting : node.settings) {
+      if (setting.is_shared && !node.is_primary) continue;
+      if (auto done = run(node, setting.command(node.is_fenced ? setting.fenced : setting.original)); !done)
+        return done.error().within(name);
+    }
+  }
+  return {};
+}
+
+Result<void> Fence::run(Node& node, const BlockingClient::Words& command) const {
+  auto reply = node.client->has_failed() ? Error("") : node.client->call(command);
+  if (!reply && node.client->has_failed()) {
+    node.client = std::make_unique<BlockingClient>();
+    const auto connected = node.client->connect(context_.source.login(), node.address);
+    reply = connected ? node.client->call(command) : connected.error();
+  }
+  return reply ? Result<void>() : reply.error();
+}
+
+Result<void> Fence::apply(bool is_raising) {
+  // A shared setting is changed through the first node on which that succeeds.
+  std::mutex shared_mutex;
+  std::set<std::string_view> applied;
+  const auto change = [&](Node& node) -> Result<void> {
+    for (const Setting& setting : node.settings) {
+      std::unique_lock lock(shared_mutex, std::defer_lock);
+      if (setting.is_shared) lock.lock();
+      if (setting.is_shared && applied.contains(setting.directive)) continue;
+      if (auto done = run(node, setting.command(is_raising ? setting.fenced : setting.original)); !done)
+        return done;
+      if (setting.is_shared) applied.insert(setting.directive);
+    }
+    node.is_fenced = is_raising;
+    return {};
+  };
+  std::vector<std::pair<std::string, std::future<Result<void>>>> changes;
+  for (auto& [name, node] : nodes_) {
+    if (is_raising ? !node.is_current : !node.is_fenced) continue;
+    node.is_fenced = true;
+    changes.emplace_back(name, std::async(std::launch::async, change, std::ref(node)));
+  }
+  Result<void> outcome;
+  for (auto& [name, future] : changes) {
+    if (const auto changed = future.get(); !changed && outcome) outcome = changed.error().within(name);
+  }
+  return outcome;
+}
+
+Result<void> Fence::raise() { return apply(true); }
+
+Result<void> Fence::lift() { return apply(false); }
+
+Result<void> Fence::verify() {
+  for (auto& [name, node] : nodes_) {
+    if (!node.is_current) continue;
+    const auto rule = read_write_rule(*node.client);
+    if (!rule) return rule.error().within(name);
+    if (rule->replicas != kImpossibleReplicas || rule->max_lag == "0")
+      return Error(name + ": the fence has been lifted");
+    const auto info = node.client->call({"INFO", "replication"});
+    if (!info) return info.error().within(name);
+    if ((value_in_info(info->text, "role") == "master") != node.is_primary)
+      return Error(name + ": its role has changed");
+  }
+  return {};
+}
+
+bool Fence::is_raised() const {
+  return std::ranges::any_of(nodes_, [](const auto& node) { return node.second.is_fenced; });
+}
+
+std::string Fence::list_undo_commands(bool only_fenced) const {
+  const Login& login = context_.source.login();
+  std::string text;
+  std::set<std::string_view> shared;
+  for (const auto& [name, node] : nodes_) {
+    if (!node.is_fenced && (only_fenced || !node.is_current)) continue;
+    for (const Setting& setting : node.settings) {
+      if (setting.is_shared && !shared.insert(setting.directive).second) continue;
+      text +=
+          fmt::format("\n  redis-cli -h {} -p {}{}{} {}", node.address.host, node.address.port,
+                      login.tls != nullptr ? " --tls" : "", login.user.empty() ? "" : " --user " + login.user,
+                      fmt::join(setting.command(setting.original), " "));
+    }
+  }
+  return text;
+}
+
+}  // namespace skein::copy

@@ -1,0 +1,58 @@
+// Makes the source refuse writes, by demanding more replicas than it has. A refused write gets NOREPLICAS,
+// whereas CLIENT PAUSE would acknowledge it later.
+#pragma once
+
+#include "source.h"
+
+namespace skein::copy {
+
+class Fence {
+ public:
+  explicit Fence(Context& context) : context_(context) {}
+
+  // Connects to the primaries and their replicas, and records their settings in the context's marker. A node
+  // that an interrupted copy has fenced counts as fenced by this one. An unreachable replica causes a
+  // warning.
+  Result<void> prepare(Source& source);
+  // Tests the permissions by setting the current values.
+  Result<void> rehearse();
+  // Requires prepare().
+  Result<void> raise();
+  // Fails if a node has lost the fence or has changed its role.
+  Result<void> verify();
+  // Restores the settings. The nodes on which that fails stay fenced until the next call.
+  Result<void> lift();
+
+  [[nodiscard]] bool is_raised() const;
+  // Returns the redis-cli commands that restore the settings, one per line.
+  [[nodiscard]] std::string list_undo_commands(bool only_fenced) const;
+
+ private:
+  struct Setting {
+    std::string_view directive;
+    std::string original;
+    std::string_view fenced;
+    bool is_shared = false;
+
+    [[nodiscard]] BlockingClient::Words command(std::string_view value) const;
+  };
+  struct Node {
+    ServerAddress address;
+    std::unique_ptr<BlockingClient> client{};
+    bool is_primary = false;
+    bool is_current = false;  // The last prepare() has found the node.
+    bool is_fenced = false;   // It may have received the fence.
+    std::vector<Setting> settings{};
+  };
+
+  Result<void> prepare(const ServerAddress& address, const NodeStatus& primary, bool is_primary);
+  // Reconnects if necessary.
+  Result<void> run(Node& node, const BlockingClient::Words& command) const;
+  // Uses a thread for each node, so that an unresponsive node delays no other one.
+  Result<void> apply(bool is_raising);
+
+  Context& context_;
+  std::map<std::string, Node> nodes_;
+};
+
+}  // namespace skein::copy

@@ -1,0 +1,52 @@
+#include "locator.h"
+
+#include <algorithm>
+
+#include <skein/cluster/topology/slot_ranges.h>
+
+#include "node_replies.h"
+
+namespace skein::copy {
+
+Result<void> Locator::list_members() {
+  BlockingClient client;
+  const auto lines = connect_and_list_nodes(client, login_, login_.address);
+  if (!lines) return lines.error();
+  const auto is_known = [&](const NodesLine& line) { return node_ids_.contains(line.shard.node_id); };
+  if (!node_ids_.empty() && std::ranges::none_of(*lines, is_known))
+    return Error("it belongs to another cluster or group than before");
+  std::set<std::string> owned;
+  for (const NodesLine& line : *lines) {
+    owned.insert(format_slot_ranges(line.shard.slots));
+    if (line.shard.node_id.empty()) continue;
+    node_ids_.insert(line.shard.node_id);
+    const ServerAddress address{line.shard.address.host, line.shard.address.port};
+    if (!address.host.empty() && address.port != 0 &&
+        std::ranges::none_of(addresses_, [&](const ServerAddress& known) {
+          return known.host == address.host && known.port == address.port;
+        }))
+      addresses_.push_back(address);
+  }
+  std::string slots;
+  for (const std::string& ranges : owned) slots += ranges + ' ';
+  have_slots_moved_ = have_slots_moved_ || slots != slots_;
+  slots_ = std::move(slots);
+  return {};
+}
+
+Result<std::vector<LiveShard>> Locator::find_shards() {
+  Result<void> first_failure;
+  for (std::size_t tried = 0; tried < addresses_.size(); ++tried) {
+    login_.address = addresses_.front();
+    const auto listed = list_members();
+    auto shards = listed ? read_layout(login_) : listed.error().within(name_of({.address = login_.address}));
+    if (shards) return shards;
+    // The next attempt starts with another node, because this one may have an outdated view.
+    std::ranges::rotate(addresses_, addresses_.begin() + 1);
+    if (listed) return shards;
+    if (first_failure) first_failure = shards.error();
+  }
+  return first_failure.error();
+}
+
+}  // namespace skein::copy

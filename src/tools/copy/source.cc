@@ -1,0 +1,151 @@
+#include "source.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include <skein/base/checksums.h>
+#include <skein/base/text.h>
+#include <skein/resp/reply_errors.h>
+
+namespace skein::copy {
+
+Result<Reply> SourceNode::call(const BlockingClient::Words& command) {
+  auto reply = primary_.client->call(command);
+  if (!reply) return reply.error().within(name());
+  return reply;
+}
+
+Result<Reply> SourceNode::call(int db, const BlockingClient::Words& command) {
+  auto replies = ask(db, {command});
+  if (!replies) return replies.error();
+  return std::move(replies->front());
+}
+
+Result<std::vector<Reply>> SourceNode::ask(int db, const std::vector<BlockingClient::Words>& commands) {
+  if (db != db_) {
+    if (auto selected = call({"SELECT", Digits(db)}); !selected) return selected.error();
+    db_ = db;
+  }
+  auto replies = primary_.client->ask(commands);
+  if (!replies) return replies.error().within(name());
+  if (replies->size() != commands.size()) return Error(name() + " has sent an unexpected reply");
+  for (std::size_t i = 0; i < commands.size(); ++i) {
+    if (const Reply& reply = (*replies)[i]; reply.kind == Reply::Kind::kError)
+      return Error(
+          fmt::format("{}: {} failed with {}", name(), commands[i][0], errors::shown(reply.text, 512)));
+  }
+  return replies;
+}
+
+Result<void> SourceNode::refresh(CommandKinds& kinds, LayoutCheck check) {
+  auto now = read_status([&](const BlockingClient::Words& command) { return primary_.client->call(command); },
+                         kinds);
+  if (!now) return now.error().within(name());
+  if (!status_.run_id.empty()) {
+    std::string cause = find_discontinuity(status_, *now);
+    if (cause.empty()) cause = find_bulk_change(status_, *now);
+    if (!cause.empty()) return Error(cause).within(name());
+  }
+  status_ = std::move(*now);
+  const auto rechecked = recheck_shard(*primary_.client, shard(), check);
+  if (!rechecked) return rechecked.error();
+  return {};
+}
+
+Result<void> Source::subscribe(ChangeFeed& feed, const LiveShard& shard) {
+  auto primary = connect_to_primary(context_.source.login(), shard);
+  if (!primary) return primary.error().within(name_of(shard));
+  auto subscribed = feed.subscribe(std::move(*primary));
+  if (subscribed || !is_permanent(subscribed.error())) return subscribed;
+  const std::string& refusal = subscribed.error().message();
+  if (!context_.options.cuts_over_at_once)
+    return Error(
+        refusal +
+        ". The source does not report its changes. Allow that command, or stop the writers and use --cutover");
+  context_.console.warn_once(refusal + ". The writers must stay stopped during the whole scan");
+  is_tracked_ = false;
+  return {};
+}
+
+Result<void> Source::open(ChangeFeed& feed) {
+  const auto shards = context_.source.find_shards();
+  if (!shards) return shards.error();
+  databases_ = {context_.options.source_db.value_or(0)};
+  for (const LiveShard& shard : *shards) {
+    // This connection is opened first. If the node restarts before the subscription, it therefore fails.
+    auto primary = connect_to_primary(context_.source.login(), shard);
+    if (!primary) return primary.error().within(name_of(shard));
+    primary->shard = shard;
+    SourceNode& node = nodes_.emplace_back(std::move(*primary));
+    if (auto subscribed = subscribe(feed, shard); !subscribed) return subscribed;
+    if (auto read = node.refresh(context_.kinds, LayoutCheck::kSlots); !read) return read;
+    if (const auto& leader = node.status().primary) {
+      const std::string cause = fmt::format("{} is a replica", node.name());
+      if (!shard.node_id.empty()) return Error(cause);
+      return context_.console.fail(
+          fmt::format("{}. Name its primary {} as the source", cause, name_of({.address = *leader})));
+    }
+    // The copy then does not change which keys the source evicts. Redis 7.0 lacks this command.
+    static_cast<void>(node.call({"CLIENT", "NO-TOUCH", "ON"}));
+    shard.slots.for_each(
+        [&](Slot slot) { owners_[slot.value] = static_cast<std::uint16_t>(nodes_.size() - 1); });
+    for (const auto& database : node.status().databases) {
+      if (context_.is_copied(database.first)) databases_.insert(database.first);
+    }
+  }
+  return {};
+}
+
+Result<void> Source::refresh(LayoutCheck check) {
+  for (SourceNode& node : nodes_) {
+    if (auto read = node.refresh(context_.kinds, check); !read) return read;
+    for (const auto& database : node.status().databases) {
+      if (context_.is_copied(database.first) && !databases_.contains(database.first))
+        return Error(fmt::format("{}: it has begun to use database {}", node.name(), database.first));
+    }
+  }
+  return {};
+}
+
+std::size_t Source::owner_of(std::string_view key) const {
+  return nodes_.size() == 1 ? 0 : owners_[slot_of_key(key).value];
+}
+
+std::uint64_t Source::count_calls(const std::function<bool(const std::string&)>& selects) const {
+  std::uint64_t sum = 0;
+  for (const SourceNode& node : nodes_) sum += node.status().count_calls(selects);
+  return sum;
+}
+
+bool Source::has_blocked_clients() const {
+  return std::ranges::any_of(nodes_,
+                             [](const SourceNode& node) { return node.status().has_blocked_clients; });
+}
+
+std::uint64_t Source::count_evictions() const {
+  std::uint64_t sum = 0;
+  for (const SourceNode& node : nodes_) sum += node.status().evicted_keys;
+  return sum;
+}
+
+std::uint64_t Source::count_keys_without_expiry() const {
+  std::uint64_t sum = 0;
+  for (const SourceNode& node : nodes_) {
+    for (const auto& [db, keys] : node.status().databases)
+      sum += context_.is_copied(db) ? keys.total - keys.expiring : 0;
+  }
+  return sum;
+}
+
+std::vector<Marker::SourceShard> Source::describe_shards() const {
+  std::vector<Marker::SourceShard> shards;
+  for (const SourceNode& node : nodes_) {
+    std::uint64_t sum = 0;
+    for (const auto& [db, keys] : node.status().databases) sum += context_.is_copied(db) ? keys.total : 0;
+    shards.push_back({node.status().run_id, sum, node.shard().slots});
+  }
+  return shards;
+}
+
+}  // namespace skein::copy
