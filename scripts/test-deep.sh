@@ -274,9 +274,13 @@ deep_upgrade() {
     [ $commit = ee09a142 ] || run_unskipped failover/best_candidate_test.py MixedShards || status=1
     run_unskipped replicas/newer_writes_test.py || status=1
     [ $commit != 55edf33c ] || run_unskipped modules/json_paths_test.py Versions || status=1
-    [ $commit != 55edf33c ] || run_unskipped persistence/previous_release_test.py || status=1
-    [ $commit != 55edf33c ] || run_unskipped fault_runner/run.py downgrade || status=1
-    [[ $commit == @(ee09a142|55edf33c) ]] || run_unskipped modules/peers_test.py OlderReplicas InACluster || status=1
+    [ $commit != ee09a142 ] || run_unskipped process/released_interfaces_test.py || status=1
+    if [[ $commit == @(ee09a142|55edf33c) ]]; then
+      run_unskipped persistence/previous_release_test.py || status=1
+      run_unskipped fault_runner/run.py downgrade || status=1
+    else
+      run_unskipped modules/peers_test.py OlderReplicas InACluster || status=1
+    fi
     run_unskipped sync/sync_operations_test.py Upgrades.test_from_the_previous_release || status=1
     [ $commit != 413ed43c ] || continue  # It has no synchronous replication.
     run_unskipped sync/sync_operations_test.py Upgrades.test_from_the_previous_release_with_sync_on MixedRestarts || status=1
@@ -284,12 +288,12 @@ deep_upgrade() {
   return $status
 }
 
-# 90 minutes of faults on production deployments that start as 0.2.0. They must lose nothing and leak nothing.
+# 90 minutes of faults on production deployments that start as 0.3.0. They must lose nothing and leak nothing.
 deep_soak() {
   build release skein-server
-  build_release 55edf33c
+  build_release ee09a142
   run_unskipped fault_runner/bulk_test.py
-  SKEIN_PREVIOUS=$root/build/releases/55edf33c/skein-server run_unskipped fault_runner/run.py soak
+  SKEIN_PREVIOUS=$root/build/releases/ee09a142/skein-server run_unskipped fault_runner/run.py soak
 }
 
 # The packages under a real systemd, the image by the steps of its Dockerfile, and a build on Debian 13.

@@ -1,10 +1,9 @@
 #!/usr/bin/python3
-"""Everything that Skein 0.2.0 writes opens whole in this release, and the reverse holds for a downgrade.
+"""Everything that an earlier release writes opens whole in this release, and the reverse holds for a downgrade.
 
-$SKEIN_PREVIOUS is the server of 0.2.0. The deep part `upgrade` builds it and runs this file.
+$SKEIN_PREVIOUS is the server of 0.2.0 or later. The deep part `upgrade` builds it and runs this file.
 """
 
-import os
 import pathlib
 import signal
 import subprocess
@@ -20,14 +19,12 @@ from testbed import Cluster, Server, server_binary, wait_until  # noqa: E402
 from testbed.clusters import own_id, view  # noqa: E402
 from testbed.common_data import fill_server, read_all  # noqa: E402
 from testbed.migration import own_slots, start_migration, wait_finished  # noqa: E402
+from testbed.releases import PREVIOUS, file_of_release  # noqa: E402
 from testbed.resp import texts  # noqa: E402
-from testbed.servers import REPOSITORY  # noqa: E402
 from testbed.shards import find_shards, have_node_quorum, healthy_roles  # noqa: E402
 from testbed.shared_settings import SHARING, accepts, apply, library, listing, setting, wait_enabled, wait_function  # noqa: E402
 from testbed.sync import request  # noqa: E402
 
-PREVIOUS = os.environ.get("SKEIN_PREVIOUS", "")
-PREVIOUS_COMMIT = "55edf33c"
 UPGRADE_AND_DOWNGRADE = (server_binary(), PREVIOUS)
 MODULES = {"builtin_modules": ["json", "bloom"]}
 SLOTS = [*range(0, 16384, 64), 1023, 16383]
@@ -83,14 +80,14 @@ class Standalone(ReleaseTest):
         self.check_data_files(crashes=True, appendonly="yes", appendfsync="always", aof_use_rdb_preamble="no")
 
     def check_settings_files(self, has_acl_file: bool) -> None:
-        """Starts from the configuration file that 0.2.0 ships, and lets each release rewrite it."""
+        """Starts from the configuration file that the earlier release ships, and lets each release rewrite it."""
         def directives() -> dict[str, str]:
             words = texts(server.ask("CONFIG", "GET", "*"))
             return dict(zip(words[::2], words[1::2]))
 
         config, users = self.folder / "skein.conf", self.folder / "users.acl"
         users.touch()
-        shipped = subprocess.check_output(["git", "-C", REPOSITORY, "show", f"{PREVIOUS_COMMIT}:conf/skein.conf"], text=True)
+        shipped = file_of_release(PREVIOUS, "conf/skein.conf")
         config.write_text(shipped + f"aclfile {users}\n" * has_acl_file)
         with Server(PREVIOUS, arguments=[config], logfile="", daemonize="no") as server:
             server.ask("CONFIG", "SET", "maxmemory", "123mb", "notify-keyspace-events", "KEA", "builtin-modules", "json bloom",

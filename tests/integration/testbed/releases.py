@@ -1,0 +1,15 @@
+"""An earlier release of Skein, which the deep tests build from the git history."""
+
+import os
+import re
+import subprocess
+
+from .servers import REPOSITORY
+
+PREVIOUS = os.environ.get("SKEIN_PREVIOUS", "")
+
+
+def file_of_release(binary, path):
+    """Returns the text of a file in the commit from which `binary` was built."""
+    commit = re.search(r"sha=(\w+)", subprocess.check_output([binary, "--version"], text=True))[1]
+    return subprocess.check_output(["git", "-C", REPOSITORY, "show", f"{commit}:{path}"], text=True)
