@@ -5,6 +5,7 @@
 #include <skein/acl/verdict.h>
 #include <skein/base/concat.h>
 #include <skein/base/text.h>
+#include <skein/command/audit.h>
 #include <skein/command/table/later_commands.h>
 #include <skein/dispatch/transactions.h>
 #include <skein/session/waiting_room.h>
@@ -169,6 +170,7 @@ void Dispatcher::apply(Session& primary, const Prepared& request) {
   } else {
     // The stream itself is handed on.
     (void)run(primary, request, {CallOrigin::kPrimary, nullptr, primary.writer(), nullptr, parts_.facts.now});
+    ++parts_.stats.replication_calls;
   }
   parts_.keyspace.context().rules.expired_live_on = false;
 }
@@ -233,7 +235,11 @@ void Dispatcher::end_long_call(const Call& call, Ticks began, std::uint64_t erro
   parts_.stats.record(call.command.index, took);
   parts_.listeners.tell(call);
   inspect(call, took, reply_mark);
-  if (call.reply.errors() - errors_before != call.counted_errors) after_errors(call);
+  if (call.reply.errors() - errors_before != call.counted_errors) {
+    after_errors(call);
+  } else {
+    audit_concluded(*node_, call.session, call.command, call.arguments, call.secrets);
+  }
   call.session.end_asking();
 }
 
@@ -266,7 +272,11 @@ void Dispatcher::conclude(const ConcludedCall& call) {
   const bool slow = took >= parts_.stats.traffic.thresholds().slow && !call.command.is(flag::kSkipSlowlog);
   if (slow && call.session != nullptr && !call.arguments.empty())
     note_slow(call.arguments, call.secrets, *call.session, took);
-  if (call.error_code.empty()) return;
+  if (call.error_code.empty()) {
+    if (call.session != nullptr)
+      audit_concluded(*node_, *call.session, call.command, call.arguments, call.secrets);
+    return;
+  }
   parts_.stats.fail(call.command.index);
   parts_.stats.count_error(call.error_code);
 }

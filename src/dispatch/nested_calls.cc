@@ -40,6 +40,7 @@ void NestedCalls::run(const Command& command, std::span<const std::string_view> 
   const Ticks before = dispatcher_.ticks_;
   dispatcher_.run(caller_.session, request, {origin, &caller_, reply, effects, now});
   dispatcher_.parts_.stats.nested_ticks += dispatcher_.ticks_ - before;
+  if (origin == CallOrigin::kPrimary) ++dispatcher_.parts_.stats.replication_calls;
 }
 
 void NestedCalls::on_redirected() const { dispatcher_.parts_.listeners.tell_redirected(caller_.session); }

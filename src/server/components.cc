@@ -6,6 +6,7 @@
 
 #include <skein/base/assert.h>
 #include <skein/base/memory.h>
+#include <skein/command/audit.h>
 #include <skein/commands/renaming.h>
 #include <skein/server/process/process.h>
 
@@ -98,6 +99,15 @@ Components::Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEve
   facts.admit_command = std::bind_front(&ReadLeaseGate::admit, &read_lease);
   facts.run_discovery = std::bind_front(&DiscoveryPort::run, &discovery);
   facts.run_import = std::bind_front(&JobLink::run_import, &job_link);
+  facts.log_audited = [this](std::string_view command, std::string_view line, LogLevel level) {
+    if (services.is_copy) return;
+    // Each command has its own limit, so that a flood of one cannot hide another.
+    constexpr int kBurst = 100;
+    log.set_level(level);
+    log.rate_limited(fmt::format("{} commands", command), LogLevel::kNotice, line, kBurst);
+    log.set_level(config->loglevel);
+  };
+  commands.wrap_audited(run_audited);
   process.run_id = Random::from_system().hex(40);
   const bool renamed = rename_commands(commands, loaded.renamed_commands).has_value();
   SKEIN_ASSERT(renamed);

@@ -60,7 +60,7 @@ void CommandStats::set_latency_tracking(bool on) {
 void CommandStats::reset() {
   for (auto& f : figures_) f = {};
   errors_.clear();
-  total_errors_ = nested_ticks = 0;
+  total_errors_ = nested_ticks = replication_calls = 0;
   traffic.reset_slots();
 }
 
@@ -68,6 +68,11 @@ std::uint64_t CommandStats::total_calls() const {
   std::uint64_t calls = 0;
   for (const auto& f : figures_) calls += f.calls;
   return calls;
+}
+
+std::uint64_t CommandStats::client_calls() const {
+  const std::uint64_t calls = total_calls();
+  return calls - std::min(calls, replication_calls);
 }
 
 Ticks CommandStats::total_ticks() const {

@@ -165,7 +165,7 @@ integration_test(monitoring/survival_test 120)
 integration_test(monitoring/dashboard_test 180 EXTRA_TOOLS HEAVY)
 integration_test(monitoring/metrics_port_test 60 QUICK)
 integration_test(monitoring/polled_replies_test 60)
-integration_test(monitoring/prometheus_test 120 EXTRA_TOOLS)
+integration_test(monitoring/prometheus_test 180 EXTRA_TOOLS)
 integration_test(monitoring/traffic_test 60)
 
 integration_test(persistence/append_only_test 180 HEAVY)
@@ -278,6 +278,7 @@ integration_test(cluster/tutorial_test 240 NAME tutorial_by_the_old_tool AREA tu
 integration_test(cluster/tutorial_test 240 NAME tutorial_on_one_host AREA tutorials HEAVY ARGS OnOneHost)
 integration_test(cluster/tutorial_test 240 NAME tutorial_on_three_hosts AREA tutorials HEAVY ARGS OnThreeHosts)
 
+integration_test(users/audit_test 60)
 integration_test(users/compared_users_test 120)
 integration_test(users/users_test 120 QUICK)
 

@@ -72,6 +72,7 @@ struct Call {
   std::uint64_t secrets = 0;  // a bit per argument position that SLOWLOG must not show
   bool propagated = false;    // the handler gave its own effect, or none
   bool suspended = false;
+  bool skips_audit = false;          // This form of an audited command changes nothing, or is already logged.
   bool goes_on = false;              // suspended halfway (LongCalls): it is counted when it has ended
   std::uint64_t counted_errors = 0;  // of its reply: errors of calls that it has run, and that are theirs
 

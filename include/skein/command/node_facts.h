@@ -20,6 +20,7 @@ namespace skein {
 class Session;
 struct Command;
 struct Transaction;
+enum class LogLevel;
 
 // Whether a call with keys may run here; asked only in cluster mode.
 class Router {
@@ -98,6 +99,8 @@ struct NodeFacts {
   DiscoveryState discovery = DiscoveryState::kOff;
   // Runs a request from the discovery port. It is empty for that port's own dispatcher.
   std::function<void(Session& session, std::span<const std::string_view> arguments)> run_discovery;
+  // Logs a line of command/audit.h about the named command, with `level` in place of `loglevel`.
+  std::function<void(std::string_view command, std::string_view line, LogLevel level)> log_audited;
 };
 
 }  // namespace skein

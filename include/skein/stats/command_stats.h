@@ -78,11 +78,15 @@ class CommandStats {
   TrafficStats traffic;
   // The time of the commands that transactions and scripts have run, which their callers' time includes too.
   Ticks nested_ticks = 0;
+  // The part of total_calls() that came from a primary or an AOF, or was a replica's acknowledgement.
+  std::uint64_t replication_calls = 0;
 
   [[nodiscard]] std::span<const CommandFigures> figures() const { return figures_; }
   [[nodiscard]] const std::map<std::string, std::uint64_t, std::less<>>& errors() const { return errors_; }
   [[nodiscard]] std::uint64_t total_errors() const { return total_errors_; }
   [[nodiscard]] std::uint64_t total_calls() const;
+  // Returns total_calls() without replication_calls.
+  [[nodiscard]] std::uint64_t client_calls() const;
   [[nodiscard]] Ticks total_ticks() const;
 
  private:

@@ -130,6 +130,17 @@ const Command& Command::form_of(NodeView& node, std::span<const std::string_view
   return forms[place];
 }
 
+bool Command::is_audited() const {
+  const bool is_keyless_write = is(flag::kWrite) && spec->keys.empty() && !spec->movable_keys;
+  return (is(flag::kAdmin) || is_keyless_write) && !traits.skips_audit && spec->handler != nullptr;
+}
+
+void CommandTable::wrap_audited(Handler wrapper) {
+  for (const auto& command : all_) {
+    if (command->is_audited()) command->handler = wrapper;
+  }
+}
+
 CommandTable::CommandTable(std::span<const CommandSpec* const> specs, const Compat& compat) {
   for (const CommandSpec* spec : specs)
     (spec->traits.replication_only ? words_of_primaries_ : top_level_).push_back(add(*spec, nullptr));

@@ -56,6 +56,7 @@ void bootstrap(Call& call, ClusterNode& member) {
   if (call.origin != CallOrigin::kClient)
     return call.reply.error(
         "ERR CLUSTER BOOTSTRAP waits for other nodes, and cannot be part of a transaction");
+  call.skips_audit = !request->commits;
   const BootstrapOutcome outcome = member.commands.bootstrap(*request, call.now);
   if (outcome) return conclude(call, *outcome, [&] { call.reply.verbatim("txt", **outcome); });
   services_of(call).cluster_actions->carry_out_command();

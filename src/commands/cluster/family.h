@@ -2,6 +2,7 @@
 #pragma once
 
 #include <skein/cluster/node/node.h>
+#include <skein/command/audit.h>
 #include <skein/command/call.h>
 #include <skein/command/node_facts.h>
 #include <skein/command/table/spec.h>
@@ -49,6 +50,7 @@ void answer_carried_out(Call& call, const Result<Value>& result, Answer&& answer
     call.reply.error(result.error().message());
   } else if (!services_of(call).cluster_actions->is_saved()) {
     // The change is made and goes on being tried; but OK would promise more than the disk holds.
+    audit_now(call);
     call.reply.error("ERR error saving the cluster node config: see the log");
   } else {
     answer();

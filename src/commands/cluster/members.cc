@@ -117,6 +117,7 @@ constexpr CommandSpec kClusterCountFailureReports{
     .group = Group::kCluster,
     .arity = exactly(3),
     .flags = flag::kAdmin | flag::kStale,
+    .traits = {.skips_audit = true},
     .args = kNodeIdArg,
     .tips = {"nondeterministic_output"},
     .handler = on_member<count_failure_reports>,

@@ -172,6 +172,7 @@ void syncslots(Call& call, ClusterNode& member) {
 }
 
 void reply_with_plan(Call& call, const RebalanceRequest& request) {
+  call.skips_audit = request.is_dry_run;
   if (waits_for_password_hashes(call)) return;
   const auto plan = services_of(call).slot_migrations->start_rebalance(request, call.session);
   if (!plan) return call.reply.error(plan.error().message());
@@ -180,6 +181,7 @@ void reply_with_plan(Call& call, const RebalanceRequest& request) {
 }
 
 void rebalance_status(Call& call) {
+  call.skips_audit = true;
   const RebalanceStatus status = services_of(call).slot_migrations->rebalance_status();
   const std::size_t percent = status.slots_total == 0 ? (status.state == "done" ? 100 : 0)
                                                       : 100 * status.slots_moved / status.slots_total;
@@ -301,6 +303,7 @@ constexpr CommandSpec kClusterGetslotmigrations{
     .group = Group::kCluster,
     .arity = exactly(2),
     .flags = kEditFlags,
+    .traits = {.skips_audit = true},
     .tips = {"nondeterministic_output"},
     .handler = on_member<getslotmigrations>,
 };
@@ -313,7 +316,7 @@ constexpr CommandSpec kClusterSyncslots{
     .group = Group::kCluster,
     .arity = at_least(3),
     .flags = kReshardingFlags,
-    .traits = {.changes_connection = true, .differs_in_stream = true},
+    .traits = {.changes_connection = true, .differs_in_stream = true, .skips_audit = true},
     .doc_flags = doc_flag::kSysCmd,
     .handler = on_member<syncslots>,
 };

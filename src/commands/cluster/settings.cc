@@ -53,6 +53,8 @@ void cluster_apply(Call& call) {
     for (const std::size_t position : sensitive_positions(call.arguments.subspan(kFirstInnerArgument)))
       call.keep_secret(position + kFirstInnerArgument);
   }
+  // A name from rename-command is a secret too.
+  if (is_shareable && inner->container->called != inner->container->name) call.keep_secret(2);
   SharedSettingsActions* const actions = shared_settings_of(call);
   if (actions == nullptr) return;
   if (!is_shareable)
@@ -87,6 +89,7 @@ void reply_settings_node(ReplyWriter& reply, const SettingsRecord::NodeStatus& n
 }
 
 void list_shared_settings(Call& call, const SharedSettingsActions& actions) {
+  call.skips_audit = true;
   std::vector<std::string> names;
   std::vector<std::string> deleted;
   std::uint64_t version = 0;

@@ -213,6 +213,7 @@ constexpr CommandSpec kClusterReplicas{
     .group = Group::kCluster,
     .arity = exactly(3),
     .flags = flag::kAdmin | flag::kStale,
+    .traits = {.skips_audit = true},
     .args = kNodeIdArg,
     .tips = {"nondeterministic_output"},
     .handler = on_member<replicas>,

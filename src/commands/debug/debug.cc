@@ -163,37 +163,42 @@ struct DebugCommand {
   void (*run)(Call&);
   std::string_view syntax;
   std::string_view summary;
+  bool skips_audit = false;
 };
 
 constexpr std::size_t kAny = SIZE_MAX;
+constexpr bool kChangesNothing = true;
 constexpr DebugCommand kCommands[] = {
     {"ASSERT", 2, kAny, debug_panic, "", "Crashes the server with a failed assertion."},
     {"CHANGE-REPL-ID", 2, 2, debug_change_repl_id, "", "Generates a new replication ID."},
     {"CONFIG-REWRITE-FORCE-ALL", 2, 2, debug_rewrite_config, "",
      "Writes each directive to the configuration file, including defaults."},
-    {"DIGEST", 2, 2, debug_digest, "", "Returns a digest of the whole dataset."},
+    {"DIGEST", 2, 2, debug_digest, "", "Returns a digest of the whole dataset.", kChangesNothing},
     {"DIGEST-VALUE", 2, kAny, debug_digest_value, "<key> [<key> ...]",
-     "Returns a digest of each key's value."},
+     "Returns a digest of each key's value.", kChangesNothing},
     {"DROP-CLUSTER-PACKET-FILTER", 3, 3, debug_ignore_packets, "<packet-type>",
      "Ignores packets of the cluster bus that have this type; -1 for none."},
-    {"ERROR", 3, 3, debug_error, "<string>", "Replies with this error."},
-    {"HELP", 2, 2, debug_help, "", "Lists the subcommands."},
-    {"HTSTATS", 3, 3, debug_htstats, "<dbid>", "Returns the sizes of a database's hash tables."},
-    {"HTSTATS-KEY", 3, 3, debug_htstats_key, "<key>", "Returns the hash table size of a hash or set."},
-    {"LISTPACK", 3, 3, debug_listpack, "<key>", "Writes a packed value to the log, element by element."},
+    {"ERROR", 3, 3, debug_error, "<string>", "Replies with this error.", kChangesNothing},
+    {"HELP", 2, 2, debug_help, "", "Lists the subcommands.", kChangesNothing},
+    {"HTSTATS", 3, 3, debug_htstats, "<dbid>", "Returns the sizes of a database's hash tables.",
+     kChangesNothing},
+    {"HTSTATS-KEY", 3, 3, debug_htstats_key, "<key>", "Returns the hash table size of a hash or set.",
+     kChangesNothing},
+    {"LISTPACK", 3, 3, debug_listpack, "<key>", "Writes a packed value to the log, element by element.",
+     kChangesNothing},
     {"LOADAOF", 2, 2, debug_load_append_only, "",
      "Empties the databases and reloads the data from the AOF on disk."},
-    {"LOG", 3, 3, debug_log, "<message>", "Writes a line to the log."},
+    {"LOG", 3, 3, debug_log, "<message>", "Writes a line to the log.", kChangesNothing},
     {"MALLCTL", 3, 4, debug_allocator_number, "<name> [<value>]",
      "Reads or sets a numeric jemalloc control."},
     {"MALLCTL-STR", 3, 4, debug_allocator_text, "<name> [<value>|VOID]",
      "Reads or sets a jemalloc string; VOID triggers an action."},
-    {"OBJECT", 3, 3, debug_object, "<key>", "Describes how a value is stored."},
+    {"OBJECT", 3, 3, debug_object, "<key>", "Describes how a value is stored.", kChangesNothing},
     {"PANIC", 2, kAny, debug_panic, "", "Crashes the server with a failed assertion."},
     {"PAUSE-CRON", 3, 3, debug_pause_cron, "<0|1>", "Pauses or resumes periodic tasks."},
     {"POPULATE", 3, 5, debug_populate, "<count> [<prefix>] [<size>]",
      "Creates test keys in any slot, without replicating them."},
-    {"PROTOCOL", 3, 3, debug_protocol, "<type>", "Replies with a value of this type."},
+    {"PROTOCOL", 3, 3, debug_protocol, "<type>", "Replies with a value of this type.", kChangesNothing},
     {"QUICKLIST-PACKED-THRESHOLD", 3, 3, debug_packed_threshold, "<size>",
      "Has no effect; accepted for compatibility with Redis's tests."},
     {"RELOAD", 2, kAny, debug_reload, "[MERGE] [NOFLUSH] [NOSAVE]",
@@ -206,7 +211,8 @@ constexpr DebugCommand kCommands[] = {
      "Lets scripts call administrative commands."},
     {"SET-SKIP-CHECKSUM-VALIDATION", 3, 3, debug_skip_checksums, "<0|1>",
      "Makes RESTORE accept payloads with a wrong checksum."},
-    {"SLEEP", 3, 3, debug_sleep, "<seconds>", "Blocks the server for this many seconds, such as 0.5."},
+    {"SLEEP", 3, 3, debug_sleep, "<seconds>", "Blocks the server for this many seconds, such as 0.5.",
+     kChangesNothing},
 };
 
 void debug_help(Call& call) {
@@ -223,6 +229,7 @@ void debug(Call& call) {
   for (const DebugCommand& command : kCommands) {
     if (!equals_ignore_case(command.name, call.arg(1))) continue;
     if (call.size() < command.fewest || call.size() > command.most) break;
+    call.skips_audit = command.skips_audit;
     command.run(call);
     return;
   }

@@ -274,6 +274,7 @@ constexpr CommandSpec kPfselftest{
     .group = Group::kHyperLogLog,
     .arity = exactly(1),
     .flags = flag::kAdmin,
+    .traits = {.skips_audit = true},
     .acl_also = category::kHyperLogLog,
     .doc_flags = doc_flag::kSysCmd,
     .handler = pfselftest,

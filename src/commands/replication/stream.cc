@@ -14,6 +14,7 @@
 #include <skein/services/slot_migration_actions.h>
 #include <skein/session/access.h>
 #include <skein/session/waiting_room.h>
+#include <skein/stats/command_stats.h>
 
 namespace skein {
 
@@ -227,6 +228,7 @@ Option read_option(Call& call, std::size_t at) {
 }
 
 void replconf(Call& call) {
+  if (call.origin != CallOrigin::kPrimary) ++services_of(call).stats.replication_calls;
   if (call.size() % 2 == 0) {
     call.reply.error(errors::kSyntax);
     return;
@@ -250,7 +252,7 @@ constexpr CommandSpec kReplconf{
     .group = Group::kServer,
     .arity = at_least(1),
     .flags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale | flag::kAllowBusy,
-    .traits = {.said_by_replicas = true, .is_for_replicas = true, .never_paused = true},
+    .traits = {.said_by_replicas = true, .is_for_replicas = true, .never_paused = true, .skips_audit = true},
     .doc_flags = doc_flag::kSysCmd,
     .handler = replconf,
 };
@@ -273,7 +275,7 @@ constexpr CommandSpec kPsync{
     .group = Group::kServer,
     .arity = at_least(3),
     .flags = flag::kAdmin | flag::kNoScript | flag::kNoAsyncLoading | flag::kNoMulti,
-    .traits = {.changes_connection = true},
+    .traits = {.changes_connection = true, .skips_audit = true},
     .args = kPsyncArgs,
     .handler = psync,
 };
@@ -290,7 +292,7 @@ constexpr CommandSpec kSync{
     .group = Group::kServer,
     .arity = exactly(1),
     .flags = flag::kAdmin | flag::kNoScript | flag::kNoAsyncLoading | flag::kNoMulti,
-    .traits = {.changes_connection = true},
+    .traits = {.changes_connection = true, .skips_audit = true},
     .handler = sync,
 };
 

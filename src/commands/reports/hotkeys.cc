@@ -228,9 +228,9 @@ constexpr CommandSpec hotkeys_subcommand(std::string_view name, std::string_view
           .handler = handler};
 }
 
-constexpr CommandSpec kHotkeysGet =
+constexpr CommandSpec kHotkeysGet = without_audit(
     hotkeys_subcommand("GET", "Returns the hottest keys of the current or last session.", hotkeys_get, {},
-                       {"nondeterministic_output", "request_policy:special", "response_policy:special"});
+                       {"nondeterministic_output", "request_policy:special", "response_policy:special"}));
 constexpr CommandSpec kHotkeysReset =
     hotkeys_subcommand("RESET", "Discards the results of a stopped session.", hotkeys_reset);
 constexpr CommandSpec kHotkeysStart =

@@ -40,6 +40,7 @@ constexpr CommandSpec kLatencyLatest{
     .group = Group::kServer,
     .arity = exactly(2),
     .flags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale,
+    .traits = {.skips_audit = true},
     .tips = {"nondeterministic_output", "request_policy:all_nodes", "response_policy:special"},
     .handler = latency_latest,
 };
@@ -64,6 +65,7 @@ constexpr CommandSpec kLatencyHistory{
     .group = Group::kServer,
     .arity = exactly(3),
     .flags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale,
+    .traits = {.skips_audit = true},
     .args = kLatencyHistoryArgs,
     .tips = {"nondeterministic_output", "request_policy:all_nodes", "response_policy:special"},
     .handler = latency_history,
@@ -238,6 +240,7 @@ constexpr CommandSpec kLatencyHistogram{
     .group = Group::kServer,
     .arity = at_least(2),
     .flags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale,
+    .traits = {.skips_audit = true},
     .args = kLatencyHistogramArgs,
     .tips = {"nondeterministic_output", "request_policy:all_nodes", "response_policy:special"},
     .handler = latency_histogram,

@@ -57,6 +57,7 @@ constexpr CommandSpec kSlowlogGet{
     .group = Group::kServer,
     .arity = at_least(2),
     .flags = flag::kAdmin | flag::kLoading | flag::kStale,
+    .traits = {.skips_audit = true},
     .args = kSlowlogGetArgs,
     .tips = {"request_policy:all_nodes", "nondeterministic_output"},
     .history = kSlowlogGetHistory,
@@ -75,6 +76,7 @@ constexpr CommandSpec kSlowlogLen{
     .group = Group::kServer,
     .arity = exactly(2),
     .flags = flag::kAdmin | flag::kLoading | flag::kStale,
+    .traits = {.skips_audit = true},
     .tips = {"request_policy:all_nodes", "response_policy:agg_sum", "nondeterministic_output"},
     .handler = slowlog_len,
 };

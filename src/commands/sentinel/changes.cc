@@ -74,6 +74,7 @@ void simulate_failure(Call& call) {
     } else if (call.is_word(i, "crash-after-promotion")) {
       after_promotion = true;
     } else if (call.is_word(i, "help")) {
+      call.skips_audit = true;
       call.reply.array(2);
       call.reply.bulk("crash-after-election");
       return call.reply.bulk("crash-after-promotion");
@@ -146,8 +147,11 @@ class SentinelSetter {
     for (std::size_t i = 3; i < call_.size();) {
       const std::size_t consumed = apply(i);
       if (consumed == 0) {
-        if (has_changed_) (void)actions_of(call_).save_state();
-        return;
+        if (!has_changed_) return;
+        (void)actions_of(call_).save_state();
+        // The rest is not logged, because a mistyped option can be followed by a password.
+        for (; i < call_.size(); ++i) call_.keep_secret(i);
+        return audit_now(call_, call_.secrets);
       }
       emit_event(i, consumed);
       i += consumed;
@@ -176,6 +180,7 @@ class SentinelSetter {
 
   std::size_t apply_plain(std::size_t at, const SentinelSetOption& option) {
     is_secret_ = option.is_secret;
+    if (is_secret_) call_.keep_secret(at + 1);
     if (!option.apply(shard_.settings, call_.arg(at + 1))) return refuse(at, at + 1);
     has_changed_ = true;
     if (option.reconnects) {
@@ -204,6 +209,7 @@ class SentinelSetter {
     const std::string_view name = call_.arg(at + 1);
     const std::string_view renamed = call_.arg(at + 2);
     if (name.empty() || renamed.empty()) return refuse(at, renamed.empty() ? at + 2 : at + 1);
+    call_.keep_secret(at + 2);
     auto& all = shard_.settings.renamed_commands;
     all.erase(to_upper(name));
     if (!equals_ignore_case(name, renamed)) all.emplace(to_upper(name), renamed);
@@ -288,6 +294,7 @@ constexpr std::array kGlobalOptions{
 };
 
 void get_global(Call& call) {
+  call.skips_audit = true;
   std::vector<const GlobalOption*> matches;
   for (const GlobalOption& option : kGlobalOptions) {
     if (glob_match(call.arg(3), option.name, true)) matches.push_back(&option);
@@ -304,6 +311,7 @@ void set_global(Call& call) {
   const std::string name(errors::shown(call.arg(3), kShown));
   for (const GlobalOption& option : kGlobalOptions) {
     if (!call.is_word(3, option.name)) continue;
+    if (option.reconnects) call.keep_secret(4);
     if (!option.apply(sentinel_of(call).settings(), call.arg(4))) {
       return call.reply.error(fmt::format("ERR Invalid value '{}' to SENTINEL CONFIG SET '{}'",
                                           errors::shown(call.arg(4), kShown), name));
@@ -327,6 +335,7 @@ void sentinel_debug(Call& call) {
   constexpr std::size_t kShown = 128;
   sentinel::Periods& periods = sentinel_of(call).periods();
   if (call.size() == 2) {
+    call.skips_audit = true;
     call.reply.map(sentinel::kPeriodNames.size());
     for (const sentinel::PeriodName& one : sentinel::kPeriodNames) {
       call.reply.bulk(one.name);

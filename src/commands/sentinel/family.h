@@ -1,6 +1,7 @@
 // Helpers shared by the SENTINEL subcommands.
 #pragma once
 
+#include <skein/command/audit.h>
 #include <skein/command/table/grammar.h>
 #include <skein/services/sentinel_actions.h>
 #include <skein/services/services.h>
@@ -31,6 +32,7 @@ void reply_has_quorum(Call& call, std::size_t usable);
 // Saves the Sentinel's configuration file, and replies with OK or with an error if that fails.
 inline void reply_saved(Call& call) {
   if (actions_of(call).save_state()) return call.reply.ok();
+  audit_now(call, call.secrets);
   call.reply.error("ERR Failed to save config file. Check server logs.");
 }
 
@@ -49,6 +51,12 @@ constexpr CommandSpec sentinel_sub(std::string_view name, std::string_view summa
           .flags = kSentinelFlags,
           .args = args,
           .handler = handler};
+}
+
+// The same for a subcommand that is not logged.
+constexpr CommandSpec sentinel_view(std::string_view name, std::string_view summary, int arity,
+                                    Handler handler, std::span<const ArgSpec> args = {}) {
+  return without_audit(sentinel_sub(name, summary, arity, handler, args));
 }
 
 }  // namespace skein

@@ -10,7 +10,7 @@ namespace skein {
 
 namespace {
 
-constexpr CommandSpec kSentinelHelp = sentinel_sub("HELP", "Returns this text.", exactly(2), reply_help);
+constexpr CommandSpec kSentinelHelp = sentinel_view("HELP", "Returns this text.", exactly(2), reply_help);
 
 std::span<const CommandSpec* const> sentinel_subcommands() {
   static constexpr const CommandSpec* kOwn[] = {&kSentinelHelp};

@@ -152,34 +152,34 @@ constexpr ArgSpec kIsMasterDownArgs[] = {text_arg("ip"), int_arg("port"), int_ar
 constexpr ArgSpec kNamesArgs[] = {optional(multiple(text_arg("master-name")))};
 
 constexpr CommandSpec kMasters =
-    sentinel_sub("MASTERS", "Lists the monitored primaries.", exactly(2), masters);
+    sentinel_view("MASTERS", "Lists the monitored primaries.", exactly(2), masters);
 constexpr CommandSpec kMaster =
-    sentinel_sub("MASTER", "Returns the state of a primary.", exactly(3), master, kPrimaryNameArgs);
-constexpr CommandSpec kReplicas = sentinel_sub("REPLICAS", "Lists the replicas of a primary.", exactly(3),
-                                               sentinel_replicas, kPrimaryNameArgs);
-constexpr CommandSpec kSlaves = sentinel_sub("SLAVES", "Lists the replicas of a primary.", exactly(3),
-                                             sentinel_replicas, kPrimaryNameArgs);
+    sentinel_view("MASTER", "Returns the state of a primary.", exactly(3), master, kPrimaryNameArgs);
+constexpr CommandSpec kReplicas = sentinel_view("REPLICAS", "Lists the replicas of a primary.", exactly(3),
+                                                sentinel_replicas, kPrimaryNameArgs);
+constexpr CommandSpec kSlaves = sentinel_view("SLAVES", "Lists the replicas of a primary.", exactly(3),
+                                              sentinel_replicas, kPrimaryNameArgs);
 constexpr CommandSpec kSentinels =
-    sentinel_sub("SENTINELS", "Lists the other Sentinels that monitor a primary.", exactly(3), sentinels,
-                 kPrimaryNameArgs);
+    sentinel_view("SENTINELS", "Lists the other Sentinels that monitor a primary.", exactly(3), sentinels,
+                  kPrimaryNameArgs);
 constexpr CommandSpec kGetMasterAddrByName =
-    sentinel_sub("GET-MASTER-ADDR-BY-NAME", "Returns the address of a primary.", exactly(3),
-                 get_master_addr_by_name, kPrimaryNameArgs);
+    sentinel_view("GET-MASTER-ADDR-BY-NAME", "Returns the address of a primary.", exactly(3),
+                  get_master_addr_by_name, kPrimaryNameArgs);
 constexpr CommandSpec kMyid =
-    sentinel_sub("MYID", "Returns the id of this Sentinel.", exactly(2), sentinel_myid);
+    sentinel_view("MYID", "Returns the id of this Sentinel.", exactly(2), sentinel_myid);
 constexpr CommandSpec kInfoCache =
-    sentinel_sub("INFO-CACHE", "Returns the cached INFO replies of the servers.", at_least(3), info_cache,
-                 kNamesArgs);
+    sentinel_view("INFO-CACHE", "Returns the cached INFO replies of the servers.", at_least(3), info_cache,
+                  kNamesArgs);
 constexpr CommandSpec kCkquorum =
-    sentinel_sub("CKQUORUM", "Checks whether there are enough Sentinels for a failover.", exactly(3),
-                 ckquorum, kPrimaryNameArgs);
-constexpr CommandSpec kDoctor = sentinel_sub("DOCTOR", "Reports problems, their fixes and recent decisions.",
-                                             exactly(2), sentinel_doctor);
+    sentinel_view("CKQUORUM", "Checks whether there are enough Sentinels for a failover.", exactly(3),
+                  ckquorum, kPrimaryNameArgs);
+constexpr CommandSpec kDoctor = sentinel_view("DOCTOR", "Reports problems, their fixes and recent decisions.",
+                                              exactly(2), sentinel_doctor);
 constexpr CommandSpec kIsMasterDownByAddr =
-    sentinel_sub("IS-MASTER-DOWN-BY-ADDR", "Returns whether a primary is down, and votes for a leader.",
-                 exactly(6), is_master_down_by_addr, kIsMasterDownArgs);
+    sentinel_view("IS-MASTER-DOWN-BY-ADDR", "Returns whether a primary is down, and votes for a leader.",
+                  exactly(6), is_master_down_by_addr, kIsMasterDownArgs);
 constexpr CommandSpec kPendingScripts =
-    sentinel_sub("PENDING-SCRIPTS", "Lists the running and queued scripts.", exactly(2), pending_scripts);
+    sentinel_view("PENDING-SCRIPTS", "Lists the running and queued scripts.", exactly(2), pending_scripts);
 
 // Builds the spec of one of Valkey's aliases, such as PRIMARIES for MASTERS.
 constexpr CommandSpec valkey_alias(std::string_view name, CommandSpec spec) {

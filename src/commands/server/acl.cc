@@ -113,6 +113,7 @@ constexpr CommandSpec kAclList{
     .group = Group::kServer,
     .arity = exactly(2),
     .flags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale,
+    .traits = {.skips_audit = true},
     .handler = acl_list,
 };
 
@@ -173,6 +174,7 @@ constexpr CommandSpec kAclGetuser{
     .group = Group::kServer,
     .arity = exactly(3),
     .flags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale,
+    .traits = {.skips_audit = true},
     .args = kAclGetuserArgs,
     .history = kAclGetuserHistory,
     .handler = acl_getuser,
@@ -204,6 +206,7 @@ constexpr CommandSpec kAclDryrun{
     .group = Group::kServer,
     .arity = at_least(4),
     .flags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale,
+    .traits = {.skips_audit = true},
     .args = kAclDryrunArgs,
     .handler = acl_dryrun,
 };
@@ -268,6 +271,7 @@ void acl_log(Call& call) {
     log.clear();
     return call.reply.ok();
   }
+  call.skips_audit = true;
   const auto wanted = call.size() == 3 ? call.integer(2) : kUsualCount;
   if (!wanted) return;
   const std::size_t count =

@@ -53,6 +53,7 @@ constexpr CommandSpec kConfigGet{
     .group = Group::kServer,
     .arity = at_least(3),
     .flags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale,
+    .traits = {.skips_audit = true},
     .args = kConfigGetArgs,
     .history = kConfigGetHistory,
     .handler = config_get,

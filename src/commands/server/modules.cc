@@ -20,6 +20,7 @@ constexpr CommandSpec kModuleList{
     .group = Group::kServer,
     .arity = exactly(2),
     .flags = flag::kAdmin | flag::kNoScript,
+    .traits = {.skips_audit = true},
     .tips = {"nondeterministic_output_order"},
     .handler = reply_module_list,
 };

@@ -28,6 +28,7 @@ constexpr CommandSpec kMonitor{
     .group = Group::kServer,
     .arity = exactly(1),
     .flags = flag::kAdmin | flag::kNoScript | flag::kLoading | flag::kStale,
+    .traits = {.skips_audit = true},
     .handler = monitor,
 };
 

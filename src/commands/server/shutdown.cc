@@ -1,4 +1,5 @@
 // SHUTDOWN: what may be asked for. Ending the process is the node's.
+#include <skein/command/audit.h>
 #include <skein/command/node_facts.h>
 #include <skein/command/table/grammar.h>
 #include <skein/services/process_actions.h>
@@ -66,6 +67,7 @@ void shutdown(Call& call) {
     wish->request.save = false;
     wish->request.nosave = true;
   }
+  audit_now(call);
   const auto begun = services_of(call).process.shut_down(wish->request);
   if (!begun) {
     call.reply.error(begun.error().message());

@@ -135,8 +135,8 @@ void Log::write(spdlog::level::level_enum level, std::string_view text) {
 
 void Log::rate_limited(std::string_view cause, LogLevel level, std::string_view text, int burst) {
   if (!logger_->should_log(level_of(level))) return;
-  // Causes are string constants, so there should be few. Any beyond this number share one limit.
-  constexpr std::size_t kMaxCauses = 64;
+  // Causes are string constants and command names. Any beyond this number share one limit.
+  constexpr std::size_t kMaxCauses = 256;
   auto at = limiters_.find(cause);
   if (at == limiters_.end())
     at = limiters_.try_emplace(std::string(limiters_.size() < kMaxCauses ? cause : "other events")).first;

@@ -133,7 +133,7 @@ std::string Dashboard::own_summary() const {
                         {"memory", facts.used_memory},
                         {"maxmemory", services.config->maxmemory},
                         {"keys", keys},
-                        {"requests", std::llround(facts.ops_per_second)},
+                        {"requests", std::llround(parts_.history.requests_per_second())},
                         {"request_history", DashboardJson::array()},
                         {"memory_history", DashboardJson::array()},
                         {"findings", DashboardJson::array()}};

@@ -13,10 +13,12 @@
 namespace skein {
 
 void NodeHistory::sample(MonoTime now) {
+  const std::uint64_t client_calls = stats_.client_calls();
+  request_rate_.sample(client_calls, now);
   const MonoTime last = sampled_at_.value_or(now);
   if (sampled_at_ && now - last < kSampleInterval) return;
   sampled_at_ = now;
-  const std::uint64_t before = std::exchange(calls_, stats_.total_calls());
+  const std::uint64_t before = std::exchange(calls_, client_calls);
   if (now == last) return;
   // If the counter has decreased, CONFIG RESETSTAT has reset it, so count from zero.
   const auto calls = static_cast<double>(calls_ >= before ? calls_ - before : calls_);

@@ -9,6 +9,7 @@
 
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
+#include <skein/stats/rates.h>
 
 namespace skein {
 
@@ -35,10 +36,12 @@ class NodeHistory {
   explicit NodeHistory(const CommandStats& stats) : stats_(stats) {}
 
   // `sample` records the load at most once per kSampleInterval, and `watch_roles` records any new failovers.
-  // Both may be called at any rate.
+  // Both may be called at any rate. Requests are those of clients, without replication.
   void sample(MonoTime now);
   void watch_roles(const Topology& topology);
 
+  // Returns the average over the last 16 calls of `sample`.
+  [[nodiscard]] double requests_per_second() const { return request_rate_.per_second(); }
   // The oldest entry comes first.
   [[nodiscard]] const std::deque<Sample>& samples() const { return samples_; }
   [[nodiscard]] const std::deque<Failover>& failovers() const { return failovers_; }
@@ -47,6 +50,7 @@ class NodeHistory {
   const CommandStats& stats_;
   std::optional<MonoTime> sampled_at_;
   std::uint64_t calls_ = 0;
+  Rate request_rate_;
   std::deque<Sample> samples_;
   std::uint64_t revision_ = 0;
   std::map<NodeId, std::string> primary_of_;  // Maps each replica's ID to its primary's address.

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
+#include <skein/command/audit.h>
 #include <skein/commands/table.h>
 #include <skein/dispatch/dispatcher.h>
 #include <skein/pubsub/channels.h>
@@ -27,6 +28,7 @@ class DiscoveryPort::Responder final : public DiscoveryActions {
       : role_(parts.role), node_(parts.services), uses_ipv6_(uses_ipv6) {
     services_.discovery = this;
     dispatcher_.set_node(services_);
+    commands_.wrap_audited(run_audited);
   }
 
   void run(Session& session, std::span<const std::string_view> arguments, Now now) {

@@ -20,6 +20,7 @@ from testbed.groups import Group  # noqa: E402
 from testbed.metrics_port import get, open_metrics_port  # noqa: E402
 from testbed.migration import MigrationTest, fill, own_slots, wait_rebalanced  # noqa: E402
 from testbed.packages import debian_packages, node_packages  # noqa: E402
+from testbed.replication import wait_link_up  # noqa: E402
 from testbed.servers import REPOSITORY  # noqa: E402
 from testbed.sync import configure, pause, resume  # noqa: E402
 
@@ -148,6 +149,7 @@ class InBrowser(MigrationTest):
         self.wait_text("#verdict", "can stop this group, because too few votes would remain")
         group.primary.kill()
         self.wait_text("#failovers", f"{group.replicas[0].address} replaced {group.primary.address}")
+        self.wait_text(f'[data-node="{group.primary.address}"]', "Former primary")
         self.assertEqual([], self.call("errors"))
 
     def test_the_answers_for_other_layouts(self):
@@ -165,6 +167,24 @@ class InBrowser(MigrationTest):
         self.wait_text('[data-node="10.0.0.2:7001"]', "stale")
         self.wait_text('[data-node="10.0.0.3:7002"]', "unknown format")
         self.check_appearance("troubled", [("dark", 1280)])
+
+    def test_a_memory_chart_is_full_only_at_the_limit(self):
+        def share(selector):
+            line = self.call("evaluate", f"[...document.querySelectorAll('{selector} .spark .line')].at(-1).getAttribute('d')")
+            return round((19 - float(line.rpartition(",")[2])) / 17, 1)
+
+        status = made_up_status(3, 3)
+        for node, memory in zip(status["nodes"], (2 << 20, 1 << 30, 2 << 30, 0, 0, 0)):
+            node["summary"]["memory_history"] = [memory] * 60
+        self.open(server := self.enterContext(Server()), status)
+        self.wait_text("#totals", "Memory")
+        charts = ("#totals", *(f'[data-node="{node["address"]}"]' for node in status["nodes"][:3]))
+        self.assertEqual([0.5, 0, 1, 1], [share(chart) for chart in charts])
+        for node in status["nodes"]:
+            node["summary"] |= {"maxmemory": 0, "memory_history": [2 << 20] * 60}
+        self.open(server, status)
+        self.wait_text("#hosts", "MiBmemory")
+        self.assertEqual([0.5] * 4, [share(chart) for chart in charts])
 
     def test_shards_that_are_down_or_lack_a_quorum(self):
         status = made_up_status(3, 3)
@@ -261,6 +281,28 @@ class SimpleSite(http.server.ThreadingHTTPServer):
     def __exit__(self, *_):
         self.shutdown()
         self.server_close()
+
+
+class Requests(unittest.TestCase):
+    def test_replication_is_not_counted(self):
+        """`other` gets only REPLCONF, the command with which replicas acknowledge."""
+        def summary(server):
+            return json.loads(server.ask("CLUSTER", "SUMMARY"))
+
+        def has_whole_sample():
+            for _ in range(200):
+                writer.ask("EVAL", "redis.call('set', 'a', 1) redis.call('set', 'b', 1)", 0)
+                acknowledger.ask("REPLCONF", "capa", "eof")
+            return min(len(summary(server)["request_history"]) for server in (primary, replica, other)) >= goal
+
+        primary, other = self.enterContext(Server(repl_diskless_sync_delay=0)), self.enterContext(Server())
+        replica = self.enterContext(Server(replicaof=[primary.host, primary.port]))
+        wait_link_up(replica)
+        writer, acknowledger = self.enterContext(primary.connect()), self.enterContext(other.connect())
+        goal = len(summary(primary)["request_history"]) + 2
+        wait_until(has_whole_sample, 60)
+        rates = {server: (found["requests"], found["request_history"][-1]) for server in (primary, replica, other) for found in [summary(server)]}
+        self.assertLess(20 * max(rates[replica] + rates[other]), min(rates[primary]))
 
 
 class Script(unittest.TestCase):

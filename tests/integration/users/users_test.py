@@ -123,7 +123,7 @@ class SavingUsers(WithFiles):
         admin = self.client(server)
         for call in (["CONFIG", "SET", "requirepass", "secret"], ["CONFIG", "REWRITE"], ["ACL", "SAVE"], ["CONFIG", "REWRITE"]):
             admin.ask(*call)
-        self.assertEqual(1, server.log().count("ACL SAVE"))
+        self.assertEqual(1, server.log().count("Run ACL SAVE"))
 
     def test_a_mounted_file_is_written_in_place(self):
         mounted = self.folder / "mounted"

@@ -46,6 +46,9 @@ struct Command {
   [[nodiscard]] bool is(std::uint32_t any_of) const { return (flags & any_of) != 0; }
   // Whether clients are told that it is there.
   [[nodiscard]] bool is_listed() const { return !traits.hidden && !traits.replication_only; }
+  // Returns whether calls are logged with their user. That applies to administrative commands, and to writes
+  // without keys, such as FLUSHALL and FUNCTION LOAD.
+  [[nodiscard]] bool is_audited() const;
   // Whether a call may have so many arguments, the name included.
   [[nodiscard]] bool takes(std::size_t count) const {
     return arity >= 0 ? count == static_cast<std::size_t>(arity) : count >= static_cast<std::size_t>(-arity);
@@ -74,6 +77,8 @@ class CommandTable {
   // By the name redis shows, "config|get".
   [[nodiscard]] const Command* find_full(std::string_view full_name) const;
 
+  // Makes `wrapper` the handler of every audited command. It must call the handler of the command's spec.
+  void wrap_audited(Handler wrapper);
   // An empty new name removes the command.
   Result<void> rename(std::string_view name, std::string_view to);
   // Hides the commands of all other built-in modules from clients. resolve_original() still finds them. A new

@@ -96,6 +96,9 @@ struct CommandTraits {
   bool differs_in_stream = false;
   // Guarded by enable-debug-command.
   bool is_debug = false;
+  // The command has kAdmin, but is not logged (command/audit.h), because it changes nothing beyond its own
+  // connection or is part of a protocol between servers (CONFIG GET, PSYNC).
+  bool skips_audit = false;
   // The name is recognized but omitted from command listings (such as POST, which detects HTTP requests).
   bool hidden = false;
   // The arguments that the ACL checks as channels. Unsubscribing needs no channel permission, so UNSUBSCRIBE

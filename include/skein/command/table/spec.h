@@ -184,6 +184,12 @@ struct CommandSpec {
   }
 };
 
+// Sets CommandTraits::skips_audit in a spec that a function has built.
+constexpr CommandSpec without_audit(CommandSpec spec) {
+  spec.traits.skips_audit = true;
+  return spec;
+}
+
 // The commands of a family.
 using SpecList = std::span<const CommandSpec* const>;
 

@@ -1,7 +1,7 @@
 // Polls /status.json and draws the page.
 import {SLOTS, addHistories, dropInvalidSummaries, freshSummary, groupBy, hasPeers, judgeHealth, judgeLoss, knownHosts, knownZones, listNames,
   mergeFindings, plural, slotCount, sum} from './model.js';
-import {element, formatBytes, formatCount, formatDuration, patch, progress, sparkline, svg, swatch} from './widgets.js';
+import {element, formatBytes, formatCount, formatDuration, memoryChart, patch, progress, sparkline, svg, swatch} from './widgets.js';
 
 /** @typedef {import('./model.js').Status} Status */
 /** @typedef {import('./model.js').ClusterNode} ClusterNode */
@@ -58,6 +58,9 @@ function drawTotals(status) {
   const up = status.nodes.filter(({health}) => health === 'up').length;
   const partial = fresh.length < status.nodes.length ? ` (${fresh.length} of ${status.nodes.length} nodes)` : '';
   const shards = status.nodes.filter(({slots}) => slots.length > 0).length;
+  // A witness stores no data, and so needs no limit.
+  const limits = status.nodes.flatMap(node => node.is_witness ? [] : freshSummary(status, node)?.maxmemory ?? []);
+  const limit = limits.every(bytes => bytes > 0) ? sum(limits) : 0;
   /** @param {string} name @param {string} value @param {Node | false} below */
   const tile = (name, value, below) => element('div.card.tile', element('p.label', name), element('p.figure', value), below);
   return [
@@ -67,7 +70,7 @@ function drawTotals(status) {
     tile('Requests per second' + partial, formatCount(sum(fresh.map(({requests}) => requests))),
       sparkline(addHistories(fresh.map(summary => summary.request_history)), 'Requests per second', formatCount)),
     tile('Memory' + partial, formatBytes(sum(fresh.map(({memory}) => memory))),
-      sparkline(addHistories(fresh.map(summary => summary.memory_history)), 'Memory', formatBytes)),
+      memoryChart(addHistories(fresh.map(summary => summary.memory_history)), limit)),
     status.mode !== 'sentinel' && tile('Keys' + partial, formatCount(sum(primaries.map(({keys}) => keys))),
       status.mode === 'cluster' && element('p.note', 'On primaries')),
   ];
@@ -138,6 +141,9 @@ function describeRole(status, node, primary) {
   if (node.is_replica) return `Replica of ${primary?.address ?? node.summary?.primary?.address ?? 'an unknown node'}`;
   if (status.mode === 'standalone') return 'Primary';
   if (node.is_witness) return 'Witness';
+  // A replaced primary has neither slots nor a primary until it returns.
+  if (node.slots.length === 0 && node.health !== 'up')
+    return status.failovers.some(({former}) => former === node.address) ? 'Former primary' : 'Role unknown';
   if (status.mode === 'group') return node.slots.length > 0 ? 'Primary' : 'Not joined';
   return node.slots.length > 0 ? `Primary of ${plural(slotCount(node), 'slot')}` : 'No slots';
 }
@@ -172,7 +178,7 @@ function drawNode(status, node, primary) {
       element('div', element('p', formatCount(summary.requests), element('span.note', 'requests/s')),
         sparkline(summary.request_history, 'Requests per second', formatCount)),
       element('div', element('p', formatBytes(summary.memory), element('span.note', summary.maxmemory > 0 ? `of ${formatBytes(summary.maxmemory)}` : 'memory')),
-        sparkline(summary.memory_history, 'Memory', formatBytes))),
+        memoryChart(summary.memory_history, summary.maxmemory))),
     ...(status.mode === 'standalone' ? summary?.replicas ?? [] : []).map(each => element('p.note', `Replica ${each.address} · ${describeLag(each)}`)),
     isStale && element('p.note', `These figures are ${formatDuration(node.age_ms / 1000)} old.`),
     node.problem && node.health === 'up' && element('p.note', node.problem));

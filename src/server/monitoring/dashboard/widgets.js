@@ -34,18 +34,24 @@ export const formatCount = count => compact.format(count);
 /** @param {number} seconds */
 export const formatDuration = seconds => seconds < 90 ? `${Math.round(seconds)} s` : `${Math.round(seconds / 60)} min`;
 
-/** @param {number[]} history @param {string} subject @param {(value: number) => string} format */
-export function sparkline(history, subject, format) {
+/**
+ * @param {number[]} history @param {string} subject @param {(value: number) => string} format
+ * @param {number} [scale] The value at the top of the chart, unless the peak is higher.
+ */
+export function sparkline(history, subject, format, scale = 0) {
   const samples = history.slice(-HISTORY_SAMPLES);
   const peak = Math.max(0, ...samples);
   const start = HISTORY_SAMPLES - samples.length;
-  const line = samples.map((value, index) => `${start + index},${(19 - 17 * value / (peak || 1)).toFixed(1)}`).join(' L');
+  const line = samples.map((value, index) => `${start + index},${(19 - 17 * value / (Math.max(peak, scale) || 1)).toFixed(1)}`).join(' L');
   const label = `${subject} in the last five minutes. Peak: ${format(peak)}`;
   const paths = samples.length < 2 ? []
     : [svg('path', {class: 'area', d: `M${start},20 L${line} L${HISTORY_SAMPLES - 1},20 Z`}), svg('path', {class: 'line', d: `M${line}`})];
   return svg('svg', {class: 'spark', viewBox: `0 0 ${HISTORY_SAMPLES - 1} 20`, preserveAspectRatio: 'none', role: 'img'},
     svg('title', {}, label), ...paths);
 }
+
+/** Only memory at its limit looks full. Without a limit, the peak is at half the height. @param {number[]} history @param {number} limit */
+export const memoryChart = (history, limit) => sparkline(history, 'Memory', formatBytes, limit || 2 * Math.max(0, ...history));
 
 /** @param {string} colour */
 export const swatch = colour =>
