@@ -118,6 +118,7 @@ Components::Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEve
   access.users().replace_all(std::move(*users));
   replication.name_commands(commands);
   facts.now = read_clocks();
+  stats.set_latency_tracking(config->latency_tracking);
   apply_limits();
   add_periodic_tasks();
 }

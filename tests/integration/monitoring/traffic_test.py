@@ -94,5 +94,14 @@ class FourThreads(OneThread):
     threads = 4
 
 
+class LatencyTracking(unittest.TestCase):
+    def test_it_can_be_off_from_the_start(self):
+        with Server(latency_tracking="no") as server:
+            self.assertEqual({}, server.info("latencystats"))
+            server.ask("CONFIG", "SET", "latency-tracking", "yes")
+            server.ask("PING")
+            self.assertIn("latency_percentiles_usec_ping", server.info("latencystats"))
+
+
 if __name__ == "__main__":
     unittest.main()
