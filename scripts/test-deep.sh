@@ -176,6 +176,7 @@ deep_queues() {
 deep_copy() {
   build release skein-server
   scripts/get-families.sh redis-8.8 valkey-9.1
+  SKEIN_WRITES=1500 /usr/bin/python3 tests/integration/live_copy/announced_test.py
   /usr/bin/python3 tests/integration/live_copy/omitted_rules.py
   /usr/bin/python3 tests/integration/live_copy/random_runs.py --runs 200
 }

@@ -142,6 +142,7 @@ integration_test(hostile/hostile_test 300 SERIAL)
 integration_test(hostile/stranger_replica_test 120)
 integration_test(hostile/stranger_test 120 SERIAL)
 
+integration_test(live_copy/announced_test 60 AREA persistence HEAVY)
 integration_test(live_copy/copy_test 180 AREA persistence SHARDS 3)
 integration_test(live_copy/job_queues_test 120 NAME copy_job_queues_test AREA persistence EXTRA_TOOLS)
 

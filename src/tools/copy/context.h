@@ -21,6 +21,7 @@ struct Context {
   Marker marker{};
   QuietTime workers{};
   MonoTime healthy_at{};         // When both ends last answered, or slots last moved.
+  bool has_connected = false;    // Until then, an unreachable node ends the copy at once.
   bool has_begun = false;        // The initial checks have passed, and the target may have been written.
   bool may_lack_marker = false;  // The command that deletes the marker has been sent.
   bool can_resume = true;        // A failure advises --resume.

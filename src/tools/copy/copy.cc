@@ -47,7 +47,7 @@ class LiveCopy {
   Result<void> check_retry(const Error& error, bool has_overflowed) {
     constexpr int kMostOverflows = 3;
     const bool is_busy = mentions(error, "migrating slots") || mentions(error, "LOADING");
-    if (context_.console.has_failed() || is_permanent(error) || (!context_.has_begun && !is_busy))
+    if (context_.console.has_failed() || is_permanent(error) || (!context_.has_connected && !is_busy))
       return error;
     if (has_overflowed && ++context_.overflows == kMostOverflows) return error;
     // Both calls must run.

@@ -74,7 +74,7 @@ Result<void> check_target_libraries(Context& context, Source& source, Target& ta
     if (!present) return present.error();
     for (const auto& library : *present) {
       if (!has_library(*wanted, library))
-        return Error(fmt::format(
+        return context.console.fail(fmt::format(
             "the target {} has the function library {}, which the source lacks or has in another version. Delete it there",
             node.name(), quote(library.first)));
     }

@@ -72,7 +72,7 @@ std::string find_discontinuity(const NodeStatus& before, const NodeStatus& now) 
 }
 
 std::string find_bulk_change(const NodeStatus& before, const NodeStatus& now) {
-  for (const char* const command : {"swapdb", "flushall", "flushdb"}) {
+  for (const char* const command : {"swapdb", "flushall", "flushdb", "pfdebug"}) {
     const auto is_command = [&](const std::string& name) { return name == command; };
     if (now.count_calls(is_command) != before.count_calls(is_command))
       return "it has run " + to_upper(command);

@@ -21,7 +21,7 @@ Result<void> check_marker(Context& context, Source& source, Target& target) {
   if (!marker) return marker.error();
   if (*marker && !context.has_begun) {
     if (!context.options.resumes)
-      return Error(fmt::format(
+      return context.console.fail(fmt::format(
           "the target has the key {}, so another copy is running or was interrupted. Use --resume to continue an interrupted one",
           kCopyMarker));
     context.marker = Marker::parse(**marker);
@@ -70,12 +70,12 @@ Result<void> check_permissions(Source& source, Target& target, int db) {
   return {};
 }
 
-Result<void> check_source_is_complete(Source& source, int db) {
+Result<void> check_source_is_complete(Context& context, Source& source, int db) {
   for (const std::string_view key : backup::kMarkers) {
     const auto type = source.nodes()[source.owner_of(key)].call(db, {"TYPE", key});
     if (!type) return type.error();
     if (type->text != "none")
-      return Error(
+      return context.console.fail(
           fmt::format("the source has the key {}, so it is the unfinished target of a copy or a restore",
                       key));
   }
@@ -158,7 +158,7 @@ Result<void> check_ends(Context& context, Source& source, Target& target) {
 Result<void> check_requirements(Context& context, Source& source, Target& target) {
   const int db = context.options.source_db.value_or(0);
   if (auto allowed = check_permissions(source, target, db); !allowed) return allowed;
-  if (auto complete = check_source_is_complete(source, db); !complete) return complete;
+  if (auto complete = check_source_is_complete(context, source, db); !complete) return complete;
   // The statuses are read again, so that little time lies between the two clock readings.
   if (auto refreshed = source.refresh(LayoutCheck::kSlots); !refreshed) return refreshed;
   if (auto refreshed = target.refresh(LayoutCheck::kSlots); !refreshed) return refreshed;

@@ -108,14 +108,15 @@ Result<void> Session::check_fence() {
 Result<void> Session::open() {
   if (auto opened = source_.open(feed_); !opened) return opened;
   if (auto opened = target_.open(); !opened) return opened;
+  context_.has_connected = true;
   if (auto safe = check_ends(context_, source_, target_); !safe) return safe;
   if (!context_.has_begun) {
     if (auto met = check_requirements(context_, source_, target_); !met) return met;
     if (auto able = check_fence(); !able) return able;
   }
   silent_writes_ = count_silent_writes();
-  if (auto polled = poll(LayoutCheck::kMigrations); !polled) return polled;
   context_.has_begun = true;
+  if (auto polled = poll(LayoutCheck::kMigrations); !polled) return polled;
   context_.may_lack_marker = false;
   return {};
 }

@@ -185,7 +185,8 @@ class Checks(Pair):
     def test_tls_and_the_documented_permissions(self):
         identity = usual()
         source, target = (self.enterContext(tls_server(binary)) for binary in (reference_binary(), None))
-        fill_large_keys(source)
+        fill_large_keys(source, elements=3000)
+        source.ask("CONFIG", "SET", "latency-tracking", "no", "maxmemory", int(source.info()["used_memory"]) + 1_500_000)  # This forces pieces.
         source.ask("FUNCTION", "LOAD", LIBRARY % ("lib", "f", 1))
         users = [shlex.split(line) for line in script_of("live-copy", "Permissions", "reference", "text").replace("\\\n", "").splitlines()]
         for server, user in zip((source, target), users):

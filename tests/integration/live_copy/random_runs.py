@@ -53,6 +53,7 @@ LIST, STREAM = one(b"{w}list", b"{w}other"), b"{w}stream"
 # The shared tables have no calls of these commands that usually succeed.
 RARE_WRITES = [(2, "RPUSH", LIST, b"a", b"b"), (1, "BLMOVE", LIST, LIST, "LEFT", "RIGHT", b"0.01"), (1, "BLMPOP", b"0.01", b"1", LIST, "LEFT"),
                (2, "ZADD", b"{w}zset", b"1", one(b"a", b"b")), (1, "ZMPOP", b"1", b"{w}zset", "MIN"), (1, "BZPOPMIN", b"{w}zset", b"0.01"),
+               (1, "BZMPOP", b"0.01", b"1", b"{w}zset", "MAX"),
                (1, "XADD", STREAM, b"*", b"f", b"v"), (1, "XSETID", STREAM, lambda rng: [b"%d" % (time.time() * 1000 + 1)])]
 # These are faults, or would reach other servers.
 NOT_RANDOM = {b"FLUSHALL", b"FLUSHDB", b"SWAPDB", b"SELECT", b"MIGRATE", b"DEBUG", b"CONFIG", b"CLIENT", b"SHUTDOWN"}
@@ -102,15 +103,31 @@ class End:
             self.cluster.wait_agreed()
 
 
+def grows_silently(command):
+    """A BITFIELD whose operations all fail still pads its string with zeros, which Redis neither announces nor replicates."""
+    return command[0].upper() == b"BITFIELD" and b"FAIL" in map(bytes.upper, command)
+
+
 class Writer(threading.Thread):
     def __init__(self, rng, source, rows, databases, target):
         super().__init__(daemon=True)
         self.rng, self.source, self.rows, self.databases = rng, source, rows, databases
-        # Redis cannot load a library that uses Valkey's name for the API.
-        self.refused_text = b"server.register" if target.family.startswith("redis") else b"\0" * 99
+        self.target = target
         self.is_stopping = threading.Event()
         self.clients = {}
         self.succeeded = set()
+
+    def is_wanted(self, command):
+        name = command[0].upper()
+        if name == b"MOVE" or b"DB" in map(bytes.upper, command):
+            return len(self.databases) > 1
+        if name == b"PFDEBUG":  # Each call causes a rescan.
+            return self.rng.random() < 0.02
+        if re.fullmatch(rb"HP?EXPIRE.*|H[GS]ETEX", name):
+            return self.target.family != "redis-7.0"
+        if b"server.register" in command[-1]:  # Redis lacks this name for the Lua API.
+            return not self.target.family.startswith("redis")
+        return name not in NOT_RANDOM and not grows_silently(command)
 
     def send(self, server, db, command):
         try:
@@ -126,9 +143,7 @@ class Writer(threading.Thread):
     def run(self):
         while not self.is_stopping.wait(0.001):
             command, db = random_command(self.rng.choice(self.rows), self.rng), self.rng.choice(self.databases)
-            if command[0].upper() in NOT_RANDOM or (command[0].upper() == b"MOVE" or b"DB" in map(bytes.upper, command)) and len(self.databases) == 1:
-                continue
-            for server in () if self.refused_text in command[-1] else self.source.servers:
+            for server in self.source.servers if self.is_wanted(command) else ():
                 reply = self.send(server, db, command)
                 if not reply.startswith((b"-MOVED", b"-READONLY")):
                     self.succeeded |= set() if reply.startswith(b"-") else {command[0].upper().decode()}
@@ -144,8 +159,7 @@ class Writer(threading.Thread):
 def list_rows(source, target, has_large_keys):
     rows = [GROUPS[name] + DATA_ROWS.get(name, []) for name in TYPES]
     rows.append(RARE_WRITES)
-    # Redis 7.0 cannot store the expiry times of hash fields.
-    rows += [each for name, each in NEWER_WRITES.items() if name != "hashes" or target.family != "redis-7.0"]
+    rows += NEWER_WRITES.values()
     return rows + [MODULE_WRITES] * (source.family == target.family == "skein") + [LARGE_WRITES] * has_large_keys
 
 
