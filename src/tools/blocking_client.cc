@@ -17,6 +17,9 @@ Result<Login> parse_login(const std::string& named, const Settings& settings, co
   // Only an @ before the first colon ends a user name. A later one introduces the cluster bus port.
   const std::size_t at = std::string_view(named).substr(0, named.find(':')).find('@');
   const auto address = parse_server_address(at != std::string::npos ? named.substr(at + 1) : named);
+  if (!address && at == std::string::npos && named.find('@') != std::string::npos)
+    return Error(fmt::format("the address must have the form [user@]host:port. A password belongs in {}",
+                             password_variable));
   if (!address) return address.error();
   const char* const given = std::getenv(password_variable);
   Login login{*address, at != std::string::npos ? named.substr(0, at) : "",

@@ -1,5 +1,7 @@
 #include <skein/tools/tasks.h>
 
+#include <fcntl.h>
+#include <unistd.h>
 #include <algorithm>
 #include <csignal>
 #include <filesystem>
@@ -23,6 +25,14 @@
 namespace skein {
 
 namespace {
+
+// A closed standard stream is reopened, because a socket would otherwise get its number, and the messages.
+void prepare_streams() {
+  std::signal(SIGPIPE, SIG_IGN);
+  for (int descriptor = STDIN_FILENO; descriptor <= STDERR_FILENO; ++descriptor) {
+    if (::fcntl(descriptor, F_GETFD) < 0) static_cast<void>(::open("/dev/null", O_RDWR));
+  }
+}
 
 // `here` is the directory in which the program was started; the checks change the working directory.
 CheckedConfig check_on_disk(const CommandLine& command_line, const std::optional<std::string>& standard_input,
@@ -105,7 +115,7 @@ int run_config_check(const CommandLine& command_line, const std::optional<std::s
 }
 
 int run_takeover_check(const CommandLine& command_line, const std::optional<std::string>& standard_input) {
-  std::signal(SIGPIPE, SIG_IGN);
+  prepare_streams();
   const std::string here = DiskConfigFiles().directory();
   CheckedConfig checked = check_on_disk(command_line, standard_input, here);
   const Config config = checked.loaded ? checked.loaded->config : Config();
@@ -135,7 +145,7 @@ int run_takeover_check(const CommandLine& command_line, const std::optional<std:
 }
 
 int run_backup_task(const CommandLine& command_line, const std::optional<std::string>& standard_input) {
-  std::signal(SIGPIPE, SIG_IGN);
+  prepare_streams();
   // Make the path absolute now, because loading the configuration changes the working directory.
   const std::filesystem::path path =
       std::filesystem::path(DiskConfigFiles().directory()) / command_line.backup_path;
@@ -173,14 +183,15 @@ int run_backup_task(const CommandLine& command_line, const std::optional<std::st
 }
 
 int run_copy_task(const CommandLine& command_line, const std::optional<std::string>& standard_input) {
-  std::signal(SIGPIPE, SIG_IGN);
+  prepare_streams();
   const auto outcome = [&]() -> Result<void> {
     const auto source = read_source_login(command_line.copy);
     if (!source) return source.error().within("the source");
     DiskConfigFiles files;
     const auto loaded = load_config(command_line, standard_input, files);
-    const auto target =
-        loaded ? parse_login(command_line.checked_server, loaded->config.settings()) : loaded.error();
+    if (!loaded)
+      return loaded.error().within("an option is unknown, or the target's configuration is invalid");
+    const auto target = parse_login(command_line.checked_server, loaded->config.settings());
     if (!target) return target.error().within("the target");
     return copy_live(*source, *target, command_line.copy, seconds(command_line.stall_seconds));
   }();
@@ -193,7 +204,7 @@ int run_copy_task(const CommandLine& command_line, const std::optional<std::stri
 }
 
 int run_resize_task(const CommandLine& command_line, const std::optional<std::string>& standard_input) {
-  std::signal(SIGPIPE, SIG_IGN);
+  prepare_streams();
   DiskConfigFiles files;
   const auto loaded = load_config(command_line, standard_input, files);
   const Result<void> outcome =

@@ -1,5 +1,6 @@
 #include "console.h"
 
+#include <poll.h>
 #include <unistd.h>
 #include <array>
 #include <cstring>
@@ -34,7 +35,8 @@ Result<void> Console::wait(milliseconds time) {
     line_.show(describe());
   } else if (state_ && read_boot_clock() - shown_at_ >= seconds{1}) {
     shown_at_ = read_boot_clock();
-    print_line(describe());
+    // A reader that has stopped must not stop the copy, which may have fenced the source.
+    if (pollfd output{STDOUT_FILENO, POLLOUT, 0}; ::poll(&output, 1, 0) > 0) print_line(describe());
   }
   const timespec timeout{time.count() / 1000, time.count() % 1000 * 1'000'000};
   const int number = ::sigtimedwait(&signals_, nullptr, &timeout);

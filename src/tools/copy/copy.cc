@@ -31,7 +31,7 @@ class LiveCopy {
       Result<void> retried = context_.count_failed_cutover(copied.error(), session->has_fenced());
       if (retried) retried = check_retry(copied.error(), session->has_overflowed());
       // The fence comes first, because the session may have to wait for an unresponsive node when it ends.
-      lift_fence();
+      lift_fence(*session);
       session.reset();
       if (context_.healthy_at > began_at) pause = kFirstPause;
       if (retried) retried = context_.console.wait(pause);
@@ -63,13 +63,16 @@ class LiveCopy {
     return {};
   }
 
-  void lift_fence() {
+  void lift_fence(Session& session) {
     if (!fence_.is_raised()) return;
     const Result<void> lifted = fence_.lift();
-    if (lifted) return print_line("The fence is lifted");
-    context_.console.warn_once(
-        fmt::format("the fence could not be lifted everywhere: {}. A restart lifts it, and so does this:{}",
-                    without_period(lifted.error()), fence_.list_undo_commands(true)));
+    if (lifted) {
+      print_line("The fence is lifted");
+      if (session.has_fenced()) static_cast<void>(session.target().write_marker());
+      return;
+    }
+    context_.console.warn_once(fmt::format("the fence could not be lifted everywhere: {}{}",
+                                           without_period(lifted.error()), fence_.describe_undo(true)));
   }
 
   [[nodiscard]] Error explain(const Error& error) const {
@@ -79,7 +82,7 @@ class LiveCopy {
     } else if (context_.can_resume) {
       text += ". The target is incomplete. Fix the cause, and run the command again with --resume";
     }
-    if (fence_.is_raised()) text += ". These nodes may still be fenced:" + fence_.list_undo_commands(true);
+    if (fence_.is_raised()) text += ". Some nodes may still be fenced" + fence_.describe_undo(true);
     return Error(text);
   }
 
@@ -87,8 +90,13 @@ class LiveCopy {
     Console& console = context_.console;
     console.progress().pending = 0;
     console.enter(State::kSaving);
-    const auto saved = save_target(context_.target.login(), target.writers(),
-                                   [&](milliseconds time) { return console.wait(time); });
+    // The replicas must not save the marker.
+    const auto lagging = target.find_unconfirmed(seconds{10});
+    if (lagging && !lagging->empty())
+      print_warning(fmt::format("a replica of {} still has the marker", *lagging));
+    const auto wait = [&](milliseconds time) { return console.wait(time); };
+    const auto saved =
+        lagging ? save_target(context_.target.login(), target.writers(), wait) : lagging.error();
     if (!saved)
       return Error(fmt::format(
           "{}. The target had all keys and clients may have switched, but a crash can lose the keys. Fix the cause, and run BGSAVE on each of the target's nodes{}",

@@ -20,8 +20,8 @@ constexpr std::string_view kMaxLag = "min-replicas-max-lag";
 constexpr std::string_view kImpossibleReplicas = "1000";
 constexpr std::string_view kDefaultMaxLag = "10";
 
-Result<Marker::WriteRule> read_write_rule(BlockingClient& client) {
-  const auto reply = client.call({"CONFIG", "GET", kReplicas, kMaxLag});
+Result<Marker::WriteRule> read_write_rule(const Call& call) {
+  const auto reply = call({"CONFIG", "GET", kReplicas, kMaxLag});
   if (!reply) return reply.error();
   Marker::WriteRule rule{std::string(reply->field(kReplicas)), std::string(reply->field(kMaxLag))};
   if (rule.replicas.empty() || rule.max_lag.empty())
@@ -63,15 +63,20 @@ Result<void> Fence::prepare(const ServerAddress& address, const NodeStatus& prim
           ? run_id != primary.run_id
           : run_id == primary.run_id || value_in_info(info->text, "master_replid") != primary.replication_id)
     return Error("it has not synced, or another server answers at that address");
-  auto rule = read_write_rule(*client);
+  auto rule = read_write_rule([&](const BlockingClient::Words& command) { return client->call(command); });
   if (!rule) return rule.error();
-  auto& unfenced = context_.marker.unfenced;
-  const bool is_fenced = rule->replicas == kImpossibleReplicas && !unfenced.empty();
+  const std::string name = name_of({.address = address});
+  const auto& unfenced = context_.marker.unfenced;
+  auto recorded = unfenced.find(run_id);
   // A shared setting survives a restart, which changes the run ID.
-  if (is_fenced) *rule = unfenced.contains(run_id) ? unfenced[run_id] : unfenced.begin()->second;
-  unfenced[run_id] = *rule;
-  Node& node = nodes_[name_of({.address = address})] =
-      Node{address, std::move(client), is_primary, true, is_fenced};
+  if (recorded == unfenced.end() && is_shared(*client, kReplicas)) recorded = unfenced.begin();
+  const bool is_fenced = rule->replicas == kImpossibleReplicas && recorded != unfenced.end();
+  if (is_fenced) *rule = recorded->second;
+  if (rule->replicas == kImpossibleReplicas)
+    context_.console.warn_once(
+        fmt::format("{} is already fenced, and stays so until you lower its {}", name, kReplicas));
+  Node& node = nodes_[name] =
+      Node{address, std::move(client), is_primary, true, is_fenced, {}, run_id, *rule};
   node.settings.push_back({kReplicas, rule->replicas, kImpossibleReplicas});
   // The server ignores min-replicas-to-write while min-replicas-max-lag is 0.
   if (rule->max_lag == "0") node.settings.push_back({kMaxLag, rule->max_lag, kDefaultMaxLag});
@@ -111,14 +116,14 @@ Result<void> Fence::rehearse() {
   return {};
 }
 
-Result<void> Fence::run(Node& node, const BlockingClient::Words& command) const {
+Result<Reply> Fence::run(Node& node, const BlockingClient::Words& command) const {
   auto reply = node.client->has_failed() ? Error("") : node.client->call(command);
   if (!reply && node.client->has_failed()) {
     node.client = std::make_unique<BlockingClient>();
     const auto connected = node.client->connect(context_.source.login(), node.address);
     reply = connected ? node.client->call(command) : connected.error();
   }
-  return reply ? Result<void>() : reply.error();
+  return reply;
 }
 
 Result<void> Fence::apply(bool is_raising) {
@@ -131,7 +136,7 @@ Result<void> Fence::apply(bool is_raising) {
       if (setting.is_shared) lock.lock();
       if (setting.is_shared && applied.contains(setting.directive)) continue;
       if (auto done = run(node, setting.command(is_raising ? setting.fenced : setting.original)); !done)
-        return done;
+        return done.error();
       if (setting.is_shared) applied.insert(setting.directive);
     }
     node.is_fenced = is_raising;
@@ -150,14 +155,27 @@ Result<void> Fence::apply(bool is_raising) {
   return outcome;
 }
 
+void Fence::record() {
+  for (const auto& [name, node] : nodes_) {
+    if (node.is_current && node.original.replicas != kImpossibleReplicas)
+      context_.marker.unfenced[node.run_id] = node.original;
+  }
+}
+
 Result<void> Fence::raise() { return apply(true); }
 
-Result<void> Fence::lift() { return apply(false); }
+Result<void> Fence::lift() {
+  auto lifted = apply(false);
+  // A later --resume must not lift the fence of another copy.
+  if (lifted) context_.marker.unfenced.clear();
+  return lifted;
+}
 
 Result<void> Fence::verify() {
   for (auto& [name, node] : nodes_) {
     if (!node.is_current) continue;
-    const auto rule = read_write_rule(*node.client);
+    const auto rule = read_write_rule(
+        [&, &node = node](const BlockingClient::Words& command) { return run(node, command); });
     if (!rule) return rule.error().within(name);
     if (rule->replicas != kImpossibleReplicas || rule->max_lag == "0")
       return Error(name + ": the fence has been lifted");
@@ -173,21 +191,25 @@ bool Fence::is_raised() const {
   return std::ranges::any_of(nodes_, [](const auto& node) { return node.second.is_fenced; });
 }
 
-std::string Fence::list_undo_commands(bool only_fenced) const {
+std::string Fence::describe_undo(bool only_fenced) const {
   const Login& login = context_.source.login();
   std::string text;
   std::set<std::string_view> shared;
   for (const auto& [name, node] : nodes_) {
     if (!node.is_fenced && (only_fenced || !node.is_current)) continue;
     for (const Setting& setting : node.settings) {
+      if (setting.original == setting.fenced) continue;
       if (setting.is_shared && !shared.insert(setting.directive).second) continue;
       text +=
-          fmt::format("\n  redis-cli -h {} -p {}{}{} {}", node.address.host, node.address.port,
+          fmt::format("\n  redis-cli -e -h {} -p {}{}{} {}", node.address.host, node.address.port,
                       login.tls != nullptr ? " --tls" : "", login.user.empty() ? "" : " --user " + login.user,
                       fmt::join(setting.command(setting.original), " "));
     }
   }
-  return text;
+  if (text.empty()) return text;
+  return fmt::format(". These commands lift the fence{}{}:{}",
+                     login.password.empty() ? "" : ", with the source's password in REDISCLI_AUTH",
+                     login.tls != nullptr ? " (add --cacert, --cert and --key)" : "", text);
 }
 
 }  // namespace skein::copy

@@ -10,12 +10,14 @@ class Fence {
  public:
   explicit Fence(Context& context) : context_(context) {}
 
-  // Connects to the primaries and their replicas, and records their settings in the context's marker. A node
+  // Connects to the primaries and their replicas, and reads their settings. A node
   // that an interrupted copy has fenced counts as fenced by this one. An unreachable replica causes a
   // warning.
   Result<void> prepare(Source& source);
   // Tests the permissions by setting the current values.
   Result<void> rehearse();
+  // Adds the original settings to the context's marker, which must be written before raise().
+  void record();
   // Requires prepare().
   Result<void> raise();
   // Fails if a node has lost the fence or has changed its role.
@@ -24,8 +26,8 @@ class Fence {
   Result<void> lift();
 
   [[nodiscard]] bool is_raised() const;
-  // Returns the redis-cli commands that restore the settings, one per line.
-  [[nodiscard]] std::string list_undo_commands(bool only_fenced) const;
+  // Continues a sentence with the redis-cli commands that restore the settings, one per line.
+  [[nodiscard]] std::string describe_undo(bool only_fenced) const;
 
  private:
   struct Setting {
@@ -43,11 +45,13 @@ class Fence {
     bool is_current = false;  // The last prepare() has found the node.
     bool is_fenced = false;   // It may have received the fence.
     std::vector<Setting> settings{};
+    std::string run_id{};
+    Marker::WriteRule original{};
   };
 
   Result<void> prepare(const ServerAddress& address, const NodeStatus& primary, bool is_primary);
   // Reconnects if necessary.
-  Result<void> run(Node& node, const BlockingClient::Words& command) const;
+  Result<Reply> run(Node& node, const BlockingClient::Words& command) const;
   // Uses a thread for each node, so that an unresponsive node delays no other one.
   Result<void> apply(bool is_raising);
 

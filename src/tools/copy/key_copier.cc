@@ -16,6 +16,9 @@ namespace {
 
 // A larger key is not copied after each change.
 constexpr std::uint64_t kLargeKeyBytes = 64 << 10;
+// The default of five samples misjudges values whose elements differ in size, and reading all would block the
+// source.
+constexpr std::string_view kSamples = "1000";
 
 }  // namespace
 
@@ -84,7 +87,7 @@ Result<void> KeyCopier::copy_large(SourceNode& node, int db, const SizedKey& key
   const std::function<Result<void>()> between_pieces = [&] { return wait_(milliseconds{0}); };
   const auto outcome =
       key.bytes > node.limits().largest_dump
-          ? copy_in_pieces({node, target_, db, context_.target_db(db), key.name, between_pieces})
+          ? copy_in_pieces({node, target_, db, context_.target_db(db), key.name, key.bytes, between_pieces})
           : PieceOutcome{.needs_dump = true};
   if (!outcome) return outcome.error();
   if (outcome->has_changed) feed_.add(std::string(key.name));
@@ -105,7 +108,7 @@ Result<void> KeyCopier::copy_from(SourceNode& node, int db, const std::vector<st
   const MonoTime began_at = read_boot_clock();
   std::vector<BlockingClient::Words> commands;
   commands.reserve(keys.size());
-  for (const std::string_view key : keys) commands.push_back({"MEMORY", "USAGE", key});
+  for (const std::string_view key : keys) commands.push_back({"MEMORY", "USAGE", key, "SAMPLES", kSamples});
   const auto sizes = node.ask(db, commands);
   if (!sizes) return sizes.error();
   const ReadLimits limits = node.limits();

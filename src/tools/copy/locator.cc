@@ -34,6 +34,22 @@ Result<void> Locator::list_members() {
   return {};
 }
 
+std::optional<ServerAddress> Locator::find_successor(const NodeStatus& primary) {
+  for (const ServerAddress& address : std::set(replicas_)) {
+    if (std::ranges::find(primary.replicas, address) != primary.replicas.end()) continue;
+    BlockingClient client;
+    const auto connected = client.connect(login_, address);
+    const auto info = connected ? client.call({"INFO", "replication"}) : connected.error();
+    if (!info) {
+      replicas_.erase(address);
+    } else if (value_in_info(info->text, "role") == "master" &&
+               value_in_info(info->text, "master_replid2") == primary.replication_id) {
+      return address;
+    }
+  }
+  return std::nullopt;
+}
+
 Result<std::vector<LiveShard>> Locator::find_shards() {
   Result<void> first_failure;
   for (std::size_t tried = 0; tried < addresses_.size(); ++tried) {

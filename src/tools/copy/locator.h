@@ -4,6 +4,7 @@
 #include <set>
 
 #include "backup/layout.h"
+#include "node_status.h"
 
 namespace skein::copy {
 
@@ -20,12 +21,21 @@ class Locator {
   // Returns whether slots have moved since the last call.
   [[nodiscard]] bool take_progress() { return std::exchange(have_slots_moved_, false); }
 
+  // Sentinel demotes a replaced primary only some seconds after the failover. Until then, the only sign is
+  // that a replica has left it. These functions remember the replicas of a standalone server, and return a
+  // former one that has been promoted. An unreachable one is forgotten.
+  void note_replicas(const NodeStatus& primary) {
+    replicas_.insert(primary.replicas.begin(), primary.replicas.end());
+  }
+  [[nodiscard]] std::optional<ServerAddress> find_successor(const NodeStatus& primary);
+
  private:
   Result<void> list_members();
 
   Login login_;
   std::vector<ServerAddress> addresses_;
   std::set<std::string> node_ids_;
+  std::set<ServerAddress> replicas_;
   std::string slots_;
   bool have_slots_moved_ = false;
 };

@@ -23,7 +23,7 @@ struct Marker {
   };
 
   std::vector<SourceShard> shards;            // The source, as it was last seen.
-  std::map<std::string, WriteRule> unfenced;  // The settings before the fence, by run ID.
+  std::map<std::string, WriteRule> unfenced;  // While the source is fenced: its earlier settings, by run ID.
 
   // Ignores invalid lines.
   [[nodiscard]] static Marker parse(std::string_view text);

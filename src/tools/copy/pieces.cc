@@ -28,9 +28,14 @@ class PieceCopier {
     if (!type) return type.error();
     const std::string& name = type->text;
     if (name == "stream") return copy_stream_in_pieces(job_, outcome_);
-    outcome_.needs_dump =
-        name != "string" && name != "list" && name != "zset" && name != "set" && name != "hash";
+    const std::map<std::string, std::string_view> length_commands{
+        {"string", "STRLEN"}, {"list", "LLEN"}, {"zset", "ZCARD"}, {"set", "SCARD"}, {"hash", "HLEN"}};
+    const auto kind = length_commands.find(name);
+    outcome_.needs_dump = kind == length_commands.end();
     if (outcome_.needs_dump) return {};
+    const auto length = read({kind->second, job_.key});
+    if (!length) return length.error();
+    size_ = PieceSize(job_, length->number);
     if (auto removed = writer_.remove(job_.target_db, job_.key); !removed) return removed;
     Result<void> copied = name == "string"                   ? copy_string()
                           : name == "list" || name == "zset" ? copy_by_rank(name == "zset")
@@ -140,8 +145,9 @@ class PieceCopier {
 
 void PieceSize::adapt(const Reply& piece, const ReadLimits& limits) {
   constexpr std::int64_t kMostElements = 4096;
-  const auto fitting =
-      elements_ * static_cast<std::int64_t>(limits.batch_bytes) / static_cast<std::int64_t>(size_of(piece));
+  const std::int64_t element_bytes =
+      std::max({static_cast<std::int64_t>(size_of(piece)) / elements_, average_bytes_, std::int64_t{1}});
+  const std::int64_t fitting = static_cast<std::int64_t>(limits.batch_bytes) / element_bytes;
   elements_ = std::clamp<std::int64_t>(fitting, 1, std::min(4 * elements_, kMostElements));
 }
 

@@ -22,20 +22,27 @@ struct PieceJob {
   int source_db;
   int target_db;
   std::string_view key;
+  std::uint64_t bytes;  // The reply to MEMORY USAGE.
   // Runs after each piece, and may use both connections.
   const std::function<Result<void>()>& between_pieces;
 };
 
 [[nodiscard]] Result<PieceOutcome> copy_in_pieces(const PieceJob& job);
 
-// Chooses the number of elements of each piece from the size of the previous one.
+// Chooses the number of elements of each piece from the size of the previous one, and from the average size
+// of all.
 class PieceSize {
  public:
+  PieceSize() = default;
+  PieceSize(const PieceJob& job, std::int64_t length)
+      : average_bytes_(static_cast<std::int64_t>(job.bytes) / std::max<std::int64_t>(length, 1)) {}
+
   [[nodiscard]] std::int64_t elements() const { return elements_; }
   void adapt(const Reply& piece, const ReadLimits& limits);
 
  private:
-  std::int64_t elements_ = 4;
+  std::int64_t elements_ = 1;
+  std::int64_t average_bytes_ = 0;
 };
 
 // Converts the reply to PEXPIRETIME for a key that exists.

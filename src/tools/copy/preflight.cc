@@ -25,6 +25,11 @@ Result<void> check_marker(Context& context, Source& source, Target& target) {
           "the target has the key {}, so another copy is running or was interrupted. Use --resume to continue an interrupted one",
           kCopyMarker));
     context.marker = Marker::parse(**marker);
+    if (std::ranges::none_of(context.marker.shards, [&](const Marker::SourceShard& shard) {
+          return shard.run_id == source.nodes().front().status().run_id;
+        }))
+      context.console.warn_once(
+          "the source has restarted or failed over since the interrupted copy, or is another one. Its keys replace those of the target");
   }
   if (*marker || context.may_lack_marker) return {};
   for (const Target::Node& node : target.nodes()) {
@@ -33,8 +38,11 @@ Result<void> check_marker(Context& context, Source& source, Target& target) {
       continue;
     const auto& [db, keys] = *node.status.databases.begin();
     return context.console.fail(fmt::format(
-        "the target {} has {} in database {}, and no marker of an unfinished copy. Copy into an empty target",
-        node.name(), counted(keys.total, "key", "keys"), db));
+        "the target {} has {} in database {}, and no marker of an unfinished copy. {}", node.name(),
+        counted(keys.total, "key", "keys"), db,
+        context.options.resumes
+            ? "If the earlier run has printed state=saving, it has copied everything, and only BGSAVE remains to be run there"
+            : "Copy into an empty target"));
   }
   return context.has_begun ? Result<void>() : check_target_libraries(context, source, target);
 }
@@ -54,7 +62,12 @@ Result<void> check_permissions(Source& source, Target& target, int db) {
                                                  {"HSCAN", key, "0"},
                                                  {"XRANGE", key, "-", "+"},
                                                  {"XINFO", "STREAM", key},
-                                                 {"XPENDING", key, "group"}};
+                                                 {"XPENDING", key, "group"},
+                                                 {"STRLEN", key},
+                                                 {"LLEN", key},
+                                                 {"ZCARD", key},
+                                                 {"SCARD", key},
+                                                 {"HLEN", key}};
   for (const BlockingClient::Words& command : reads) {
     const auto reply = source.nodes()[source.owner_of(key)].call(db, command);
     if (!reply && is_unavailable_command(reply.error())) return reply.error();

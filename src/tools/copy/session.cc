@@ -64,9 +64,19 @@ Result<void> Session::poll(LayoutCheck check) {
   // The target comes first, so that a rescan for another cause cannot hide another client's writes.
   if (auto refreshed = target_.refresh(check); !refreshed) return refreshed;
   const MonoTime began_at = read_boot_clock();
+  const std::uint64_t evictions = source_.count_evictions();
   if (auto refreshed = source_.refresh(check); !refreshed) return refreshed;
   if (auto complete = feed_.check(); !complete) return complete;
-  polled_at_ = context_.healthy_at = read_boot_clock();
+  polled_at_ = read_boot_clock();
+  // Nodes that answer INFO may still refuse to serve keys, so the first poll does not count as progress.
+  if (is_open_) context_.healthy_at = polled_at_;
+  if (const SourceNode& node = source_.nodes().front(); node.shard().node_id.empty())
+    context_.source.note_replicas(node.status());
+  if (const Target::Node& node = target_.nodes().front(); node.writer.link().shard().node_id.empty())
+    context_.target.note_replicas(node.status);
+  if (source_.count_evictions() > evictions)
+    context_.console.warn_once(
+        "the source is evicting keys, which the target then loses too. A higher maxmemory there avoids that");
   // This is a moving average. The target is assumed to answer as quickly as the source.
   poll_time_ =
       (3 * poll_time_ + std::chrono::ceil<milliseconds>(2 * (polled_at_ - began_at)) + milliseconds{3}) / 4;
@@ -105,6 +115,20 @@ Result<void> Session::check_fence() {
   return fence_.lift();
 }
 
+Result<void> Session::check_successors() {
+  const SourceNode& from = source_.nodes().front();
+  if (const auto successor = context_.source.find_successor(from.status()))
+    return context_.console.fail(fmt::format(
+        "the replica {} of the source {} has been promoted. Name the primary that the clients use as the source",
+        name_of({.address = *successor}), from.name()));
+  const Target::Node& to = target_.nodes().front();
+  if (const auto successor = context_.target.find_successor(to.status))
+    return Error(fmt::format(
+        "the replica {} of the target {} has been promoted, and the target does not follow it yet",
+        name_of({.address = *successor}), to.name()));
+  return {};
+}
+
 Result<void> Session::open() {
   if (auto opened = source_.open(feed_); !opened) return opened;
   if (auto opened = target_.open(); !opened) return opened;
@@ -116,8 +140,11 @@ Result<void> Session::open() {
   }
   silent_writes_ = count_silent_writes();
   context_.has_begun = true;
+  if (auto current = check_successors(); !current) return current;
+  if (auto writable = target_.test_writes(); !writable) return writable;
   if (auto polled = poll(LayoutCheck::kMigrations); !polled) return polled;
   context_.may_lack_marker = false;
+  is_open_ = true;
   return {};
 }
 
@@ -264,6 +291,7 @@ Result<std::string> Session::run_last_pass() {
     return fmt::format("a replica of the target {} does not confirm the writes", *lagging);
   if (auto polled = poll(LayoutCheck::kMigrations); !polled) return polled.error();
   if (count_writes(!is_fenced) != writes) return std::string("the source was written");
+  if (auto current = check_successors(); !current) return current.error();
   if (copier_.take_abandoned()) return std::string("a large key has changed");
   if (auto holds = is_fenced ? fence_.verify() : Result<void>(); !holds) return holds.error();
   if (auto equal = source_.count_evictions() == evictions ? compare_counts() : Result<void>(); !equal)
@@ -272,23 +300,23 @@ Result<std::string> Session::run_last_pass() {
 }
 
 Result<std::string> Session::cut_over() {
-  Result<void> ready;
+  Result<void> ready = poll(LayoutCheck::kMigrations);
+  if (ready) ready = check_successors();
+  if (ready) ready = catch_up();
+  if (!ready) return ready.error();
   if (context_.options.fences) {
-    ready = poll(LayoutCheck::kMigrations);
-    if (ready) ready = fence_.prepare(source_);
-    // The marker must have the original settings before the fence is raised, for --resume.
+    ready = fence_.prepare(source_);
+    if (ready) fence_.record();
     if (ready) ready = target_.write_marker();
-    if (ready) ready = catch_up();
     if (!ready) return ready.error();
-    print_line("Fencing the source. These commands lift the fence:" + fence_.list_undo_commands(false));
+    print_line("Fencing the source" + fence_.describe_undo(false));
     context_.console.enter(State::kCutover);
     has_fenced_ = true;
     ready = fence_.raise();
     if (ready) ready = fence_.verify();
   } else {
-    ready = catch_up();
-    if (ready) context_.console.enter(State::kCutover);
-    if (ready) ready = await_writers();
+    context_.console.enter(State::kCutover);
+    ready = await_writers();
   }
   if (!ready) return ready.error();
   auto obstacle = run_last_pass();

@@ -22,6 +22,8 @@ class Session {
  private:
   Result<void> open();
   Result<void> check_fence();
+  // Fails if a standalone end has been replaced by one of its replicas.
+  Result<void> check_successors();
   // Checks both ends, and updates the marker and the estimate.
   Result<void> poll(LayoutCheck check);
   // Waits for a signal or for at most `time`, and polls if that is due.
@@ -62,6 +64,7 @@ class Session {
   std::uint64_t writes_before_scan_ = 0;
   std::uint64_t silent_writes_ = 0;
   bool may_streams_differ_ = false;
+  bool is_open_ = false;
   bool has_fenced_ = false;
   bool has_stray_keys_ = false;  // A node has keys in slots that it does not own.
   bool has_named_large_keys_ = false;

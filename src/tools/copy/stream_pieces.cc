@@ -41,7 +41,9 @@ class StreamReader {
     }
     if (is_abandoned()) return {};
     const StreamId last = to_id(member(*info, "last-generated-id"));
-    if (auto read = read_entries(last); !read || is_abandoned()) return read;
+    if (auto read = read_entries(last, PieceSize(job_, member(*info, "length").number));
+        !read || is_abandoned())
+      return read;
     stream_->set_last_id(last);
     stream_->set_max_deleted_id(to_id(member(*info, "max-deleted-entry-id")));
     stream_->set_entries_added(static_cast<std::uint64_t>(member(*info, "entries-added").number));
@@ -62,8 +64,7 @@ class StreamReader {
     return job_.source.call(job_.source_db, command);
   }
 
-  Result<void> read_entries(StreamId last) {
-    PieceSize size;
+  Result<void> read_entries(StreamId last, PieceSize size) {
     std::vector<std::string_view> pairs;
     for (std::optional<StreamId> from = StreamId{0, 1}; from && *from <= last;) {
       const auto piece = read(

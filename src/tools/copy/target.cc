@@ -72,9 +72,13 @@ Result<void> Target::refresh(Node& node, LayoutCheck check) {
     return context_.console.fail(fmt::format(
         "another client has written to the target {}. Stop that client, and check whether it has run copied jobs",
         node.name()));
-  if (now->evicted_keys > node.status.evicted_keys)
+  if (now->evicted_keys > node.status.evicted_keys) {
+    // The marker may be among the evicted keys, and --resume needs it.
+    marker_.clear();
+    if (context_.has_begun) static_cast<void>(write_marker());
     return context_.console.fail(
         fmt::format("the target {} has evicted keys, because its maxmemory is too low", node.name()));
+  }
   node.status = std::move(*now);
   node.replicas = std::max(*replicas, node.status.replicas.size());
   return {};
@@ -83,6 +87,13 @@ Result<void> Target::refresh(Node& node, LayoutCheck check) {
 Result<void> Target::refresh(LayoutCheck check) {
   for (Node& node : nodes_) {
     if (auto refreshed = refresh(node, check); !refreshed) return refreshed;
+  }
+  return {};
+}
+
+Result<void> Target::test_writes() {
+  for (ShardWriter& writer : writers_) {
+    if (const auto written = writer.wait_for_replicas(0, milliseconds{1}); !written) return written.error();
   }
   return {};
 }

@@ -28,6 +28,8 @@ class Target {
   Result<void> refresh(LayoutCheck check);
   // Waits for the replies to all writes.
   Result<void> flush();
+  // Writes and deletes a temporary key on each primary.
+  Result<void> test_writes();
   // Returns the name of a primary whose replicas have not all confirmed the writes in time, or "".
   Result<std::string> find_unconfirmed(milliseconds timeout);
 

@@ -102,6 +102,7 @@ class Data(Pair):
     def test_a_full_source_evicts_nothing(self):
         fill_large_keys(self.source)
         fill(self.source, 20_000, "v" * 300)
+        pipeline(self.source, (("XADD", "uneven", "*", "f", "x" * (1 if i < 600 else 5000)) for i in range(2000)))
         self.source.ask("CONFIG", "SET", "latency-tracking", "no", "maxmemory-policy", "allkeys-lru",
                         "maxmemory", int(self.source.info()["used_memory"]) + 400_000)
         run_copy(self.source, self.target, "--fence")
@@ -156,6 +157,14 @@ class Checks(Pair):
             self.assertIn(message, self.refusal(*options))
         self.assertIn("and then that of the target", self.refusal(target="--fence"))
         self.assertIn("refused", self.refusal(target=f"127.0.0.1:{free_port()}"))
+
+    def test_a_password_in_an_address_is_not_shown(self):
+        self.assertNotIn("secret", self.refusal(source=f"user:secret@{self.source.address}"))
+
+    def test_closed_standard_streams(self):
+        subprocess.run(["sh", "-c", 'exec "$@" <&- >&- 2>&-', "-", server_binary(), "--copy", self.source.address, self.target.address, "--cutover"],
+                       check=True)
+        assert_equal_data([self.source], [self.target])
 
     def test_unsuitable_ends(self):
         self.assertIn("both the source and the target", self.refusal(target=self.source))
@@ -225,7 +234,7 @@ class Checks(Pair):
 class Rescans(Pair):
     def test_rule_2_changes_during_the_scan(self):
         fill(self.source, 5000)
-        scans = [(b"SCAN", lambda: None)] * 3
+        scans = [(b"SCAN", lambda: None)] * 6  # The first three only test permissions.
         self.finish(self.start("--fence", source=self.intercept(self.source, *scans, (b"SCAN", lambda: fill(self.source, 5000, "new")))).following())
 
     def test_rule_5_swapdb(self):
@@ -287,6 +296,24 @@ class Rescans(Pair):
         self.assertIn(f"Name its primary {self.source.address}", copy.finish(1))
         fill(self.source, value="new")
         self.finish(self.start("--resume", "--fence").following())
+
+    def test_a_promoted_replica_ends_the_copy_before_its_primary_is_demoted(self):
+        for end in (self.source, self.target):
+            with Server(end.binary) as replica:
+                follow(replica, end)
+                copy = self.start("--resume", "--fence", "--stall-timeout", 1).following()
+                replica.ask("REPLICAOF", "NO", "ONE")
+                self.assertRegex(copy.cut_over().finish(1), f"failed: .*replica {replica.address} of the \\w+ {end.address} has been promoted")
+
+    def test_a_target_that_refuses_writes(self):
+        self.target.ask("CONFIG", "SET", "min-replicas-to-write", 1)
+        output = run_copy(self.source, self.target, "--stall-timeout", 1, status=1)
+        self.assertRegex(output, "no progress for 1 s: .*NOREPLICAS")
+        self.assertEqual(output.count("warning"), 1)
+        copy = self.start("--cutover")
+        copy.wait_for("NOREPLICAS")
+        self.target.ask("CONFIG", "SET", "min-replicas-to-write", 0)
+        copy.finish()
 
     def test_an_unreachable_node(self):
         copy = self.start("--stall-timeout", 1).following()
@@ -393,9 +420,10 @@ class Cutover(Pair):
 
     def test_rule_9_a_full_target(self):
         pipeline(self.source, (("SET", f"big:{i}", os.urandom(10_000), "EX", 9999) for i in range(2000)))
-        for policy, message in (("volatile-random", "has evicted keys"), ("noeviction", "OOM")):
+        for policy, message in (("allkeys-random", "has evicted keys"), ("noeviction", "OOM")):
             pipeline(self.target, [("FLUSHALL",), ("CONFIG", "SET", "maxmemory-policy", policy, "maxmemory", "12mb")])
             self.assertRegex(run_copy(self.source, self.target, "--fence", status=1), f"{self.target.address}.*{message}")
+            self.assertEqual(self.target.ask("EXISTS", MARKER), 1)
 
     def at_fence(self, action):
         """Starts a cutover, and runs `action` with the copy when the source is fenced."""
@@ -421,6 +449,12 @@ class Cutover(Pair):
         self.assertTrue(is_fenced(self.source))
         lift_fence(output)
         self.assertFalse(is_fenced(self.source))
+
+    def test_resume_leaves_the_fence_of_another_copy(self):
+        self.start("--fence").following().kill()
+        run_copy(self.source, self.enterContext(Server()), "--fence")
+        self.assertIn("already fenced", self.start("--fence", "--resume").following().output)
+        self.assertTrue(is_fenced(self.source))
 
     def test_a_failure_while_saving_keeps_the_fence(self):
         self.target.ask("CONFIG", "SET", "save", "3600 1", "rdb-key-save-delay", 1_000_000)

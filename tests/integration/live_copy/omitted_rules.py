@@ -54,7 +54,8 @@ def build(folder):
     (folder / "unit.cc").write_text((BUILD / original).read_text().replace(f"{REPOSITORY}/src/tools/", f"{folder}/tools/"))
     compilation = re.sub(r" -MD -MT .*", f" -w -o {folder}/unit.o -c {folder}/unit.cc", compilation).replace(f"{REPOSITORY}/src/tools", f"{folder}/tools")
     linking = next(command for command in commands if " -o bin/skein-server " in command).split(" && ")[1]
-    linking = re.sub(r"(\S*copy_unit\S*)", "", linking).replace(" -o bin/skein-server ", f" {folder}/unit.o -o {folder}/skein-server ")
+    # The linker takes the first definition of each function, which is the new one.
+    linking = linking.replace(" -o bin/skein-server ", f" -Wl,--allow-multiple-definition {folder}/unit.o -o {folder}/skein-server ")
     subprocess.run(f"{compilation} && {linking}", shell=True, cwd=BUILD, check=True)
 
 
