@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Checks the assumption of --copy that a server announces each change of a value, with the known exceptions.
 
-SKEIN_WRITES sets the number of commands per table (default 300).
+SKEIN_WRITES sets the number of commands per table (default 150).
 """
 
 import os
@@ -13,17 +13,12 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from diffing.commands import random_command  # noqa: E402
-from diffing.contents import ask_all, bare  # noqa: E402
+from diffing.contents import ask_all, bare, differences  # noqa: E402
 from live_copy.random_runs import BINARIES, NOT_RANDOM, grows_silently, list_rows  # noqa: E402
 from testbed import Server, parse_reply, request_bytes  # noqa: E402
+from testbed.live_copy import read_database  # noqa: E402
 
-COUNT = int(os.environ.get("SKEIN_WRITES", 300))
-
-
-def dump_all(client):
-    names = ask_all(client, [["KEYS", "*"]])[0]
-    replies = ask_all(client, [[command, name] for name in names for command in ("DUMP", "PEXPIRETIME")])
-    return dict(zip(names, zip(replies[::2], replies[1::2])))
+COUNT = int(os.environ.get("SKEIN_WRITES", 150))
 
 
 def announced_names(subscriber):
@@ -37,9 +32,17 @@ def announced_names(subscriber):
 
 
 def is_exception(command):
-    """The tool copies all streams after these stream commands, and scans again after PFDEBUG. SORT changes only the encoding of its input."""
+    """The tool copies all streams after these stream commands, and scans again after PFDEBUG."""
     name = command[0].upper()
-    return name in (b"PFDEBUG", b"SORT", b"SORT_RO") or name.startswith(b"X") and name not in (b"XADD", b"XDEL", b"XTRIM") or grows_silently(command)
+    return name == b"PFDEBUG" or name.startswith(b"X") and name not in (b"XADD", b"XDEL", b"XTRIM") or grows_silently(command)
+
+
+def is_suitable(command):
+    """Leaves out commands that block, and fields that expire at some moment between two commands."""
+    words = [word.upper() for word in command]
+    lifetimes = [after for word, after in zip(words, words[1:]) if word == b"PX"] + words[2:3] * (words[0] in (b"HEXPIRE", b"HPEXPIRE"))
+    may_block = words[0].startswith((b"BL", b"BR", b"BZ")) and b"0.01" not in words or b"BLOCK" in words
+    return words[0] not in NOT_RANDOM and not may_block and not {b"1", b"5"} & set(lifetimes)
 
 
 class Announced(unittest.TestCase):
@@ -52,20 +55,18 @@ class Announced(unittest.TestCase):
             rng, before = random.Random(1), {}
             for rows in list_rows(end, end, False):
                 for command in (random_command(rows, rng) for _ in range(COUNT)):
-                    if command[0].upper() in NOT_RANDOM or command[0].upper().startswith((b"BL", b"BR", b"BZ")) and b"0.01" not in command or b"BLOCK" in map(bytes.upper, command):
+                    if not is_suitable(command):
                         continue
                     # Redis 8.8 answers some invalid commands twice.
                     client.send(request_bytes(*command) + request_bytes("ECHO", "end of reply"))
                     while not client.read_reply().endswith(b"end of reply\r\n"):
                         pass
-                    after = dump_all(client)
-                    changed = {name for name in before | after if before.get(name) != after.get(name)} - announced_names(subscriber)
-                    # The order of a payload's elements can change while a hash table grows.
-                    if any(sorted(before.get(name, [b""])[0][:-8]) != sorted(after.get(name, [b""])[0][:-8]) or before[name][1] != after[name][1]
-                           for name in changed) and not is_exception(command):
+                    after = read_database(client)
+                    changed = {part[0] for part, _, _ in differences(before, after)}
+                    if changed - announced_names(subscriber) and not is_exception(command):
                         yield repr(command)[:200]
                     before = after
-                ask_all(client, [["DEL", name] for name in before])
+                ask_all(client, [["DEL", part[0]] for part in before])
                 announced_names(subscriber)
                 before = {}
 

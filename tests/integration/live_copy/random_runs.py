@@ -87,7 +87,10 @@ class End:
             server.kill()
 
     def primaries(self):
-        return [server for server in self.servers if server.info("replication")["role"] == "master"]
+        try:
+            return [server for server in self.servers if server.info("replication")["role"] == "master"]
+        except Closed:  # A group's demoted primary closes its connections.
+            return self.primaries()
 
     def settle(self):
         """Waits until every node serves, and every replica has all data."""

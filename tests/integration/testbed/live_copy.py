@@ -94,7 +94,7 @@ def pipeline(server, commands, db=0):
             assert not errors, errors[0]
 
 
-def _read_database(client):
+def read_database(client):
     contents = {}
     for name, kind, expiry, value in read_values(client):
         contents[name, "expiry"] = expiry
@@ -119,7 +119,7 @@ def read_dataset(*primaries):
         with server.connect() as client:
             for db in (int(name[2:]) for name in server.info("keyspace") if name.startswith("db")):
                 client.ask("SELECT", db)
-                dataset |= {(db, *part): value for part, value in _read_database(client).items()}
+                dataset |= {(db, *part): value for part, value in read_database(client).items()}
             for library in map(pairs, ask_all(client, [["FUNCTION", "LIST", "WITHCODE"]])[0]):
                 dataset["library", library[b"library_name"]] = library[b"library_code"]
     return dataset
