@@ -642,6 +642,9 @@ plant(cluster/node/rules/replacement.cc
 plant(cluster/node/rules/replacement.cc
   [[const bool is_failover =]]
   [[const bool is_failover = sim::planted.every_fork_is_a_tail ? true :]])
+plant(cluster/node/sync/in_sync_set.cc
+  [[if (unheard_epoch_ &&]]
+  [[if (!sim::planted.start_in_unheard_epoch && unheard_epoch_ &&]])
 plant(replication/commit/held_parts.cc
   [[newest->offset >= offset;]]
   [[(newest->offset >= offset || sim::planted.extend_no_hold);]])

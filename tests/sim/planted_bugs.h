@@ -157,6 +157,7 @@ struct PlantedBugs {
   bool assign_previous_offset = false;  // gives a changed key the offset from before its change
   bool commit_inherited_keys = false;   // holds only the reads of keys that it has changed itself
   bool release_past_commit = false;     // releases replies that lie after the commit offset
+  bool start_in_unheard_epoch = false;  // begins a series in an epoch in which a replica can still be elected
   bool extend_no_hold = false;          // lets a later write of a connection share the hold of an earlier one
   bool release_all_parts = false;       // sends all replies of a connection when its first write is committed
   bool clear_keys_while_serving = false;  // forgets the uncommitted keys although its offsets continue

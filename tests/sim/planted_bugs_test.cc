@@ -311,6 +311,7 @@ TEST(PlantedSyncBug, EachOmittedRuleIsCaught) {
       {&PlantedBugs::assign_previous_offset, "uncommitted_write_is_read"},
       {&PlantedBugs::commit_inherited_keys, "inherited_write_is_read"},
       {&PlantedBugs::release_past_commit, "lagging_member_is_promoted"},
+      {&PlantedBugs::start_in_unheard_epoch, "series_begins_in_unheard_epoch"},
       {&PlantedBugs::extend_no_hold, "pipeline_is_partly_committed"},
       {&PlantedBugs::release_all_parts, "pipeline_is_partly_committed"},
       {&PlantedBugs::clear_keys_while_serving, "uncommitted_write_is_read"},

@@ -31,6 +31,24 @@ void pipeline_is_partly_committed(SyncStage& stage) {
   stage.await_write(stage.replica, 10s);
 }
 
+// A partitioned primary takes a new epoch and turns synchronous replication on. Its replica is elected in the
+// same epoch, and begins a series of its own.
+void series_begins_in_unheard_epoch(SyncStage& stage) {
+  const auto turn = [&](bool is_on) {
+    for (Host* host : {&stage.primary, &stage.replica})
+      host->configure([&](NodeSettings& settings) { settings.sync_replication = is_on; });
+  };
+  stage.cut_replication(stage.primary, stage.replica);
+  turn(false);
+  stage.sim.run_for(1s);
+  stage.sim.cut_off(stage.primary.id());
+  stage.primary.bump_epoch();
+  turn(true);
+  stage.await_write(stage.replica, 30s);
+  stage.sim.run_for(1s);
+  stage.write(stage.replica);
+}
+
 // A key moves to a primary whose replica is cut off from its stream, and that replica is then promoted.
 void moved_key_is_not_replicated(SyncStage& stage) {
   Host& target = stage.host(1);
@@ -270,6 +288,7 @@ std::optional<std::string> SyncScenario::run(std::uint64_t seed) const {
 std::span<const SyncScenario> sync_scenarios() {
   static const SyncScenario kScenarios[] = {
       {"lagging_member_is_promoted", {}, lagging_member_is_promoted},
+      {"series_begins_in_unheard_epoch", {}, series_begins_in_unheard_epoch},
       {"pipeline_is_partly_committed", {}, pipeline_is_partly_committed},
       {"moved_key_is_not_replicated", {}, moved_key_is_not_replicated},
       {"inherited_write_is_read", {.replicas_each = 2}, inherited_write_is_read},

@@ -161,6 +161,9 @@ NodeIndex InSyncSet::find_unsupported_node() const {
 bool InSyncSet::should_start(MonoTime now) const {
   // An adopted server takes no versioned replication ID until its plan is saved.
   if (shared_.group_state != GroupState::kMember) return false;
+  // A replica can be elected in an epoch that this node has taken without votes, and this series could then
+  // outrank the winner's. A lease that has lasted for a node timeout shows that most voters know the epoch.
+  if (unheard_epoch_ && now - unheard_since_ < settings_.node_timeout) return false;
   return wants_sync() && settings_.mark_packets && self().is_primary() && data_.is_whole &&
          shared_.state == ClusterState::kOk && lease_.is_good(now) && !uses_.mf_state.is_yielding() &&
          (self().is_voter() || !topology_.replicas_of(kSelf).empty()) && find_unsupported_node().is_none();
@@ -188,6 +191,8 @@ bool InSyncSet::is_first_record_known(MonoTime now) const {
 
 void InSyncSet::update(Now now) {
   ShardRecords& records = uses_.records;
+  if (std::exchange(unheard_epoch_, lease_.unheard_epoch()) != lease_.unheard_epoch())
+    unheard_since_ = now.mono;
   if (!records.is_synchronous() && should_start(now.mono)) {
     records.begin_series(true);
     uses_.proposals.update(now);

@@ -133,6 +133,8 @@ class InSyncSet final : public Part {
   insync::CommitTracker tracker_;
   // The term that `tracker_` belongs to. Zero unless this node has served since it last became a primary.
   insync::Term tracked_term_ = 0;
+  std::optional<Epoch> unheard_epoch_;
+  MonoTime unheard_since_{};
   insync::RecordId seen_record_;
   // Replicas that are about to enter the in-sync set. Commits already wait for them (rule 5). A replica can
   // be dropped from `joining_` at any time, but stays in `proposed_` until the next shard record is chosen.

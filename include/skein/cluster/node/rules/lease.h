@@ -148,6 +148,7 @@ class Lease {
     unheard_epoch_ = epoch;
     has_news_ = true;
   }
+  [[nodiscard]] std::optional<Epoch> unheard_epoch() const { return unheard_epoch_; }
 
   // A primary in an atomic slot migration needs a lease even without slots, because it can be replaced.
   void set_migrating(bool is_migrating) { is_migrating_ = is_migrating; }
