@@ -312,17 +312,15 @@ class Run:
         if self.copy.process.returncode != 0:
             assert self.copy.process.returncode in (1, -signal.SIGKILL), f"exit status {self.copy.process.returncode}"
             return (re.findall("The copy failed: .*", self.copy.output) or [f"killed in the state {self.copy.state}"])[0]
-        found = []
-
-        def is_equal():  # It is retried, because a key or field can expire between the two reads.
+        # A key or field can expire between the reads of the two ends, but not after its lifetime of at most 5 s.
+        last_attempt = time.monotonic() + 6
+        while True:
+            is_last = time.monotonic() > last_attempt
             copied = read_dataset(*self.target.primaries())
-            found[:] = differences(read_dataset(*self.source.primaries()), copied)
-            return not found or copied in datasets
-        try:
-            wait_until(is_equal, 2)
-        except AssertionError:
-            raise AssertionError(f"exit status 0 with {len(found)} differences, such as {[(part, repr(one)[:500], repr(other)[:500]) for part, one, other in found[:2]]}") from None
-        return None
+            found = differences(read_dataset(*self.source.primaries()), copied)
+            if not found or copied in datasets:
+                return None
+            assert not is_last, f"exit status 0 with {len(found)} differences: {[[repr(each)[:300] for each in row] for row in found[:3]]}"
 
 
 def run_seed(seed):
