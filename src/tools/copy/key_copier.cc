@@ -190,6 +190,7 @@ Result<void> KeyCopier::remove_stale(int target_db, Keys keys) {
   std::vector<std::string> stale;
   for (std::size_t i = 0; is_copied && i < groups.size(); ++i) {
     std::vector<BlockingClient::Words> commands;
+    commands.reserve(groups[i].size());
     for (const std::string_view key : groups[i]) commands.push_back({"PEXPIRETIME", key});
     const auto expiries = source_.nodes()[i].ask(db, commands);
     if (!expiries) return expiries.error();

@@ -158,7 +158,7 @@ Result<void> check_ends(Context& context, Source& source, Target& target) {
   }
   ShardLink& link = target.nodes().front().writer.link();
   for (const int db : source.databases()) {
-    const auto selected = link.select(context.target_db(db));
+    auto selected = link.select(context.target_db(db));
     if (selected) continue;
     if (!is_permanent(selected.error())) return selected;
     return selected.error().within(fmt::format(

@@ -123,7 +123,7 @@ Result<void> Target::write(int db, const Entry& entry) {
   Node& node = owner_of(entry.key());
   if (is_module_type(entry.type()) && !node.checked_modules.has(module_of(entry.type()))) {
     if (auto flushed = node.writer.link().flush(); !flushed) return flushed;
-    const auto able = node.writer.check_module(module_of(entry.type()), "source");
+    auto able = node.writer.check_module(module_of(entry.type()), "source");
     if (!able && !mentions(able.error(), kBuiltinModules[module_of(entry.type())].values)) return able;
     if (!able) return context_.console.fail(able.error().within("key " + show_key(entry.key())).message());
     node.checked_modules.add(module_of(entry.type()));
