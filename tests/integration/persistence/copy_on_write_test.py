@@ -26,6 +26,10 @@ def copied_bytes(child):
     return 1024 * int(re.search(r"Private_Dirty: +(\d+)", pathlib.Path(f"/proc/{child}/smaps_rollup").read_text())[1])
 
 
+def uptime(server):
+    return int(server.info("server")["uptime_in_seconds"])
+
+
 class ReadsDuringASnapshot(MigrationTest):
     def assert_reads_copy_little(self, server, start_child):
         """Returns the child's process ID."""
@@ -40,6 +44,9 @@ class ReadsDuringASnapshot(MigrationTest):
         start_child()
         child = wait_for_child(server)
         wait_until(lambda: int(server.info("persistence")["current_save_keys_processed"]) > 0)
+        # The jobs that run every second, such as reading jemalloc's statistics, copy about 400 kB on their first run after a fork.
+        forked_at = uptime(server)
+        wait_until(lambda: uptime(server) >= forked_at + 2)
         with server.connect() as client:
             # The first reads copy the server's buffers, whose size does not depend on the dataset.
             for shape in SHAPES:
