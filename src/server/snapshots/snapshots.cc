@@ -332,14 +332,14 @@ void Snapshots::kill_child() {
 // Without an AOF, a later save would lose more writes in a crash. After a failed save, writes may be refused.
 bool Snapshots::is_own_turn(const SavePoint& due, MonoTime now) {
   if (!config_->appendonly || !last_ok_) return true;
-  const seconds longest = std::min<seconds>(due.within, append_only::RewriteTurns::kLongestWait);
+  const seconds max_wait = std::min<seconds>(due.within, append_only::RewriteTurns::kLongestWait);
   const bool was_waiting = turns_.awaits_peer();
-  if (turns_.may_start(owner_.shard_peers(), 0, now, longest)) return true;
+  if (turns_.may_start(owner_.shard_peers(), 0, now, max_wait)) return true;
   if (!was_waiting && turns_.awaits_peer()) {
     log_.notice(
         fmt::format("Delaying the automatic save for at most {} s, because another node of this shard is "
                     "rewriting or saving. BGSAVE starts it at once",
-                    longest.count()));
+                    max_wait.count()));
   }
   return false;
 }

@@ -224,6 +224,7 @@ std::vector<std::string> KeyCopier::list_streams() const {
 KeyCopier::Estimate KeyCopier::estimate(std::size_t pending, bool with_streams) const {
   constexpr std::size_t kNamedKeys = 3;
   std::vector<SizedKey> large;
+  large.reserve(deferred_.size());
   for (const auto& [key, deferred] : deferred_) large.push_back({key, deferred.bytes});
   if (with_streams) {
     pending += streams_.size();
