@@ -95,12 +95,16 @@ void SettingsRules::check_replies(const settings_record::RecordPtr& last) {
       journal_.violation(fmt::format("change {} was made twice", number));
     if (!change.outcome || change.is_takeover || change.outcome->verdict == kUncertain) continue;
     bool is_recorded = false;
-    bool is_in_last_series = id_of(last).takeovers == 0;
+    bool is_in_last_series = false;
+    bool precedes_takeovers = false;
     for (const auto& [key, record] : records_) {
       if (!has_change(record, number)) continue;
       is_recorded = true;
       is_in_last_series = is_in_last_series || record->id.series == id_of(last).series;
+      precedes_takeovers = precedes_takeovers || record->id.takeovers == 0;
     }
+    // A TAKEOVER's series disappears, with its changes, if every node that has it loses its disk.
+    if (id_of(last).takeovers == 0 && (precedes_takeovers || !is_recorded)) is_in_last_series = true;
     if (change.outcome->verdict != kChosen && is_recorded)
       journal_.violation(fmt::format("change {} was refused, but took effect", number));
     if (change.outcome->verdict == kChosen && is_in_last_series && !has_change(last, number))
