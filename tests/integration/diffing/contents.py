@@ -50,12 +50,12 @@ READERS = {
 }
 
 
-def read_values(client):
+def read_values(client, skips_moved=False):
     """Returns the name, type, expiry time and value of each key. The value of a stream is the reply to XINFO STREAM FULL."""
     names = ask_all(client, [["KEYS", "*"]])[0]
     facts = ask_all(client, [[command, name] for name in names for command in ("TYPE", "PEXPIRETIME")])
     keys = [(name, kind, expiry) for name, kind, expiry in zip(names, facts[::2], facts[1::2])
-            if kind != b"none" and not kind.startswith(b"MOVED")]  # A resharding of Redis can leave keys in other nodes' slots.
+            if kind != b"none" and not (skips_moved and kind.startswith(b"MOVED"))]
     values = ask_all(client, [["XINFO", "STREAM", name, "FULL", "COUNT", 0] if kind == b"stream" else
                               [READERS[kind][0], name, *READERS[kind][1]] for name, kind, _ in keys])
     return [(name, kind, expiry, value if kind == b"stream" else READERS[kind][2](value))

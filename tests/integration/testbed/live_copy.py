@@ -96,7 +96,8 @@ def pipeline(server, commands, db=0):
 
 def read_database(client):
     contents = {}
-    for name, kind, expiry, value in read_values(client):
+    # A resharding of Redis can leave keys in other nodes' slots.
+    for name, kind, expiry, value in read_values(client, skips_moved=b"skein_version:" not in ask_all(client, [["INFO", "server"]])[0]):
         contents[name, "expiry"] = expiry
         if kind == b"string" and value and value.startswith(b"HYLL"):
             contents[name, kind] = value[:8] + value[16:]  # PFCOUNT updates the cached count, even behind a fence.
