@@ -30,10 +30,16 @@ bool SettingsRules::has_takeovers() const {
   return std::ranges::any_of(changes_, [](const auto& one) { return one.second.is_takeover; });
 }
 
+bool SettingsRules::has_lost_all_copies(const settings_record::Record& record) const {
+  const std::set<NodeId>& savers = savers_.at({record.id.series, record.id.number});
+  return std::ranges::none_of(hosts_, [&](const auto& host) { return savers.contains(host->node_id()); });
+}
+
 void SettingsRules::on_saved(const Host& host, const settings_record::State& state) {
   saved_[host.node_id()] = state;
   const settings_record::RecordPtr& record = state.record;
   if (!record) return;
+  savers_[{record->id.series, record->id.number}].insert(host.node_id());
   const auto [first, is_new] = records_.try_emplace({record->id.series, record->id.number}, record);
   if (is_new)
     journal_.note(fmt::format("{} saves settings record {}.{} with {} acceptors: {}", host.name(),
@@ -96,15 +102,15 @@ void SettingsRules::check_replies(const settings_record::RecordPtr& last) {
     if (!change.outcome || change.is_takeover || change.outcome->verdict == kUncertain) continue;
     bool is_recorded = false;
     bool is_in_last_series = false;
-    bool precedes_takeovers = false;
+    bool is_lost_with_takeover = true;
     for (const auto& [key, record] : records_) {
       if (!has_change(record, number)) continue;
       is_recorded = true;
       is_in_last_series = is_in_last_series || record->id.series == id_of(last).series;
-      precedes_takeovers = precedes_takeovers || record->id.takeovers == 0;
+      if (record->id.takeovers == 0 || !has_lost_all_copies(*record)) is_lost_with_takeover = false;
     }
     // A TAKEOVER's series disappears, with its changes, if every node that has it loses its disk.
-    if (id_of(last).takeovers == 0 && (precedes_takeovers || !is_recorded)) is_in_last_series = true;
+    if (id_of(last).takeovers == 0 && !(is_recorded && is_lost_with_takeover)) is_in_last_series = true;
     if (change.outcome->verdict != kChosen && is_recorded)
       journal_.violation(fmt::format("change {} was refused, but took effect", number));
     if (change.outcome->verdict == kChosen && is_in_last_series && !has_change(last, number))

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 
 #include <skein/cluster/settings/requests.h>
 
@@ -38,12 +39,15 @@ class SettingsRules {
     std::optional<settings_record::Outcome> outcome{};
   };
   [[nodiscard]] bool has_takeovers() const;
+  // Returns whether the disks of all nodes that saved this record have been replaced.
+  [[nodiscard]] bool has_lost_all_copies(const settings_record::Record& record) const;
 
   const Hosts& hosts_;
   Journal& journal_;
   std::map<int, Change> changes_;
   std::map<std::pair<std::uint64_t, std::uint64_t>, settings_record::RecordPtr>
-      records_;  // By series and number.
+      records_;                                                                 // By series and number.
+  std::map<std::pair<std::uint64_t, std::uint64_t>, std::set<NodeId>> savers_;  // With the same keys.
   std::map<NodeId, settings_record::State> saved_;
   std::map<NodeId, settings_record::RecordPtr> applied_;
 };
