@@ -58,7 +58,7 @@ Result<std::vector<LiveShard>> Locator::find_shards() {
     auto shards = listed ? read_layout(login_) : listed.error().within(name_of({.address = login_.address}));
     if (shards) return shards;
     // The next attempt starts with another node, because this one may have an outdated view.
-    std::ranges::rotate(addresses_, addresses_.begin() + 1);
+    std::rotate(addresses_.begin(), addresses_.begin() + 1, addresses_.end());
     if (listed) return shards;
     if (first_failure) first_failure = shards.error();
   }
