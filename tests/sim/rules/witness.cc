@@ -357,7 +357,9 @@ void Witness::after_step(const Host& host) {
   if (host.settings().is_witness &&
       (self.is_replica() || self.slot_count > 0 || host.data().total_keys() > 0))
     broken(host, "is a witness, but has slots or data");
-  const bool grew = self.is_primary() && memory.own_epoch != Epoch{} && self.config_epoch > memory.own_epoch;
+  // A lone node gets its first epoch from SET-CONFIG-EPOCH. One primary of a cluster may keep epoch 0.
+  const bool had_epoch = memory.own_epoch != Epoch{} || node.topology().voter_count() > 1;
+  const bool grew = self.is_primary() && had_epoch && self.config_epoch > memory.own_epoch;
   const bool is_promoted =
       memory.was_replica && (self.is_voter() || (self.is_primary() && node.migrator().is_busy()));
   // A replica that takes over may never have had an epoch of its own.
