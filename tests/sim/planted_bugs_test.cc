@@ -453,6 +453,7 @@ TEST(PlantedCacheBug, EachIsCaught) {
       {"keep_lost_plan", "cluster_is_forming", "not heal"},
       {"keep_plan_of_others", "proposer_is_lost", "not heal"},
       {"keep_previous_shard", "replica_moves_to_a_lost_primary", "not heal"},
+      {"leave_lost_primary", "new_replica_has_the_last_copy", "lost"},
       {"join_despite_namesake", "replaced_shard_returns", "give way"}};
   for (const auto& [bug, name, symptom] : omissions) {
     const auto scenario = std::ranges::find(replacement_scenarios(), name, &ReplacementScenario::name);

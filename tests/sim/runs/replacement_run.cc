@@ -275,6 +275,23 @@ void lose_last_survivor(CacheStage& stage) {
 }
 
 // A new replica can change its mind, and choose a primary whose loss it has not noticed yet.
+// The new replica believes that its shard has one replica too many, and that another shard has none.
+void leave_last_copy_on_new_replica(CacheStage& stage) {
+  stage.replace({stage.shard()[1]});
+  if (!stage.await_health()) return;
+  const std::vector<Host*> crowded = stage.shard();
+  const std::vector<Host*> in_need = stage.shard(CacheStage::kSlots[1]);
+  const NodeId primary = crowded[0]->node_id();
+  in_need[1]->operate(
+      [&](ClusterNode& node, Now now) { return node.commands.replicate(primary.view(), now); });
+  stage.sim.run_for(50ms);
+  std::vector<Host*> victims = stage.pods;
+  for (Host* survivor : {crowded[1], in_need[0]}) std::erase(victims, survivor);
+  stage.remove(victims, PodEnd::kKilled);
+  stage.sim.run_for(3s);
+  stage.create_missing();
+}
+
 void follow_lost_primary(CacheStage& stage) {
   Host* mover = stage.shard(CacheStage::kSlots[1])[1];
   const std::vector<Host*> lost = stage.shard();
@@ -313,6 +330,7 @@ constexpr ReplacementScenario kScenarios[] = {
     {"last_survivor_is_lost", false, lose_last_survivor},
     {"last_survivor_of_group_is_lost", true, lose_last_survivor},
     {"replica_moves_to_a_lost_primary", false, follow_lost_primary},
+    {"new_replica_has_the_last_copy", false, leave_last_copy_on_new_replica},
     {"cluster_is_forming", false, lose_pod_while_forming},
     {"proposer_is_lost", false, lose_proposer},
     {"group_is_forming", true, lose_pod_while_forming},

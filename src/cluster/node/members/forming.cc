@@ -549,6 +549,8 @@ void Forming::run_as_spare(Now now) {
   if (now.mono < retry_at_ || !knows_cluster() || !find_awaited_replica(now.mono).is_none()) return;
   // The random delay keeps two replicas from both leaving a primary that has only one too many.
   retry_at_ = now.mono + milliseconds(300 + random_.below(1500));
+  // If its primary does not answer, this replica may have the shard's last copy.
+  if (self().is_replica() && keys_.total_keys() > 0 && !conditions_.is_present(self().primary)) return;
   const NodeIndex primary = choose_primary();
   if (primary.is_none()) return;
   uses_.decisions.decide(EventLevel::kNotice, "kFollowInNeed",
