@@ -932,6 +932,12 @@ plant(cluster/forming/survey.cc
   [[if (!namesakes || sim::has_cache_bug("join_despite_namesake"))]])
 
 # The rules about members; see planted_member_bugs_test.cc.
+plant(cluster/node/sync/path_probes.cc
+  [=[lease_.may_have_lost_ping(]=]
+  [=[!sim::has_sick_bug("ignore_lost_ping") && lease_.may_have_lost_ping(]=])
+plant(cluster/node/sync/in_sync_set.cc
+  [=[>= insync::Sickness::kCannotSave)]=]
+  [=[>= insync::Sickness::kCannotSave && !sim::has_sick_bug("keep_sick_member"))]=])
 plant(cluster/node/sync/in_sync_set.cc
   [=[const bool may_be_healthy =]=]
   [=[const bool may_be_healthy = !sim::has_sick_bug("skip_path_check") &&]=])

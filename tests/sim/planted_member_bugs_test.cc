@@ -20,6 +20,8 @@ TEST(PlantedMemberBug, EachIsCaught) {
       {"stay_sick", "primary_loses_packets", "still named"},
       {"trust_lossy_neighbor", "lossy_host_would_fail_back", "got a primary"},
       {"keep_member_forever", "lossy_primary_has_no_successor", "did not resume"},
+      {"ignore_lost_ping", "primary_has_skipped_an_answer", "still named"},
+      {"keep_sick_member", "lossy_primary_has_a_sick_replica", "did not resume"},
       {"always_blame_asker", "replica_freezes", "waited too long"},
       {"ask_failed_nodes", "third_host_fails_too", "did not resume"},
       {"keep_silent_link", "firewall_loses_its_state", "did not resume"},

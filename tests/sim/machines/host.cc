@@ -539,7 +539,15 @@ void Host::carry_out(const WakeAt& effect) {
   });
 }
 
+void Host::skip_one_answer_per_link(nanoseconds span) {
+  links_with_skipped_answer_.emplace();
+  world_.queue.after(span, [this] { links_with_skipped_answer_.reset(); });
+}
+
 void Host::carry_out(const SendPacket& effect) {
+  if (effect.type == MessageType::kPong && links_with_skipped_answer_ &&
+      links_with_skipped_answer_->insert(effect.link.value()).second)
+    return;
   world_.witness.on_sent(*this, effect);
   if (effect.type == MessageType::kModule) settings_store_->on_sent(*effect.bytes);
   world_.network.send(machine_, effect.link, effect.bytes);

@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -199,6 +200,8 @@ class Host final : public Peer {
   // The disk and the clock.
   void slow_disk(nanoseconds least, nanoseconds most);
   [[nodiscard]] HostFaults& faults() { return faults_; }
+  // Omits the next PONG on each link for this long, as a node does that has fallen silent.
+  void skip_one_answer_per_link(nanoseconds span);
   void fill_disk(bool is_full) { is_disk_full_ = is_full; }
   [[nodiscard]] bool has_disk_fault() const {
     return is_disk_full_ || faults_.is_disk_hung || most_disk_wait_ > milliseconds{20};
@@ -335,6 +338,7 @@ class Host final : public Peer {
   nanoseconds least_disk_wait_ = microseconds{50};
   nanoseconds most_disk_wait_ = milliseconds{3};
   bool is_disk_full_ = false;
+  std::optional<std::set<std::uint64_t>> links_with_skipped_answer_;
   bool has_save_failed_ = false;
   HostFaults faults_;
   std::function<void()> after_vote_;

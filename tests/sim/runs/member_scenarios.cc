@@ -90,6 +90,24 @@ void primary_loses_packets(SyncStage& stage) {
           "it is still named");
 }
 
+// The third host then takes each answer of the primary for that of an older ping.
+void primary_has_skipped_an_answer(SyncStage& stage) {
+  stage.primary.skip_one_answer_per_link(2s);
+  stage.cut_replication(stage.primary, stage.replica);
+  write_until(
+      stage, [] { return false; }, 15s);
+  require(stage, !reports(stage.replica, "loses packets"), "a healthy node is still named");
+}
+
+void lossy_primary_has_a_sick_replica(SyncStage& stage) {
+  stage.replica.fill_disk(true);
+  require(stage, stage.sim.run_until([&] { return reports(stage.primary, "cannot save"); }, 20s),
+          "no report");
+  set_loss(stage, 0, 10);
+  stage.cut_replication(stage.primary, stage.replica);
+  require(stage, stage.await_write(stage.primary, 15s), "writes did not resume");
+}
+
 // The healthy member answers late too, until just after the first probe would have ended.
 void member_stalls_during_the_check(SyncStage& stage) {
   set_loss(stage, 0, 20);
@@ -355,6 +373,8 @@ std::span<const SyncScenario> member_scenarios() {
       {"lossy_host_would_fail_back", kProductionCluster, lossy_host_would_fail_back},
       {"member_stalls_during_the_check", kProductionCluster, member_stalls_during_the_check},
       {"replica_loses_packets", kProductionCluster, replica_loses_packets},
+      {"primary_has_skipped_an_answer", kProductionCluster, primary_has_skipped_an_answer},
+      {"lossy_primary_has_a_sick_replica", kProductionCluster, lossy_primary_has_a_sick_replica},
       {"replica_freezes", kProductionCluster, replica_freezes},
       {"replica_dies", kProductionCluster, replica_dies},
       {"third_host_fails_too", kProductionCluster, third_host_fails_too},

@@ -71,6 +71,7 @@ void Lease::on_ping(NodeIndex node, std::uint64_t link, MonoTime sent, LinkDirec
   LinkPings& pings = at.links[static_cast<std::size_t>(direction)];
   if (pings.link != link) pings = {link, {}};
   pings.unanswered.add(sent);
+  pings.has_answer_since_ping = false;
   at.last_sent = sent;
 }
 
@@ -79,8 +80,16 @@ void Lease::on_answer(NodeIndex node, std::uint64_t link) {
   for (LinkPings& pings : from.links) {
     if (pings.link != link || pings.unanswered.empty()) continue;
     from.answered = std::max(from.answered, pings.unanswered.take());
+    pings.has_answer_since_ping = true;
     has_news_ = has_news_ || from.votes;
   }
+}
+
+bool Lease::may_have_lost_ping(NodeIndex node) const {
+  return node.value < rows_.size() &&
+         std::ranges::any_of(rows_[node.value].links, [](const LinkPings& pings) {
+           return pings.has_answer_since_ping && !pings.unanswered.empty();
+         });
 }
 
 bool Lease::awaits_answer(NodeIndex node, std::uint64_t link) const {

@@ -365,6 +365,8 @@ std::optional<PathCheck::Suspect> InSyncSet::find_last_remote_member() const {
   Problem mildest = Problem::kNone;
   for (const insync::Member& member : replicas) {
     if (!may_catch_up(member) || hosts.of(topology_.find(member.node)) == hosts.of(kSelf)) continue;
+    // A member that is sick itself would not take over, so keeping it would only stop writes.
+    if (uses_.reports.sickness_of(member.node) >= insync::Sickness::kCannotSave) continue;
     if (!is_troubled(member)) return std::nullopt;
     const Problem problem = failure_of(member);
     const Problem rank = problem == Problem::kNone ? Problem::kLagging : problem;

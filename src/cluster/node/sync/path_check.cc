@@ -65,7 +65,8 @@ void PathCheck::apply_verdict(MonoTime now) {
   if (verdict_ == kOnlyAskerFails && due_since_) loses_packets_ = true;
   if (is_cleared && std::exchange(loses_packets_, false) && verdict_ == kAskerAnswers) cleared_at_ = now;
   const milliseconds limit = settings_.node_timeout + kLongestPathWait;
-  if (!is_cleared && due_since_ && now - *due_since_ > limit && !std::exchange(has_given_up_, true)) {
+  if (!is_cleared && due_since_ && now - *due_since_ > limit && uses_.records.leads() &&
+      !std::exchange(has_given_up_, true)) {
     log(EventLevel::kWarning,
         fmt::format(
             "No replica has taken over within {} s, so this primary may now remove its last replica on "

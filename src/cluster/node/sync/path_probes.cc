@@ -43,7 +43,10 @@ void PathProbes::on_heartbeat(const Arrival& arrival) {
       (running != probes_.end() && running->second.request == number))
     return;
   const MonoTime now = arrival.now.mono;
-  probes_[asker] = {number, now, {asker, now}, {other, now}};
+  const auto path_to = [&](const NodeId& node) {
+    return Path{node, now, lease_.may_have_lost_ping(topology_.find(node))};
+  };
+  probes_[asker] = {number, now, path_to(asker), path_to(other)};
   uses_.proposals.ping(arrival.sender, arrival.now);
   uses_.proposals.ping(topology_.find(other), arrival.now);
 }
@@ -55,7 +58,7 @@ void PathProbes::on_answer(const Arrival& arrival) {
   for (auto& [asker, probe] : probes_) {
     for (Path* path : {&probe.asker, &probe.other}) {
       if (path->node != topology_.node(responder).id || path->is_proven() ||
-          lease_.answered(responder) < path->pinged_at)
+          (lease_.answered(responder) < path->pinged_at && !path->accepts_any_answer))
         continue;
       const bool is_late = now - path->pinged_at > kLateAnswer;
       path->prompt_answers = is_late ? 0 : path->prompt_answers + 1;

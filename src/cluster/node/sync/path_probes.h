@@ -32,7 +32,8 @@ class PathProbes final : public Part {
   struct Path {
     NodeId node;
     MonoTime pinged_at;
-    int prompt_answers = 0;  // Since the last late one.
+    bool accepts_any_answer = false;  // After a lost ping, each answer seems to belong to an older one.
+    int prompt_answers = 0;           // Since the last late one.
     bool was_late = false;
 
     [[nodiscard]] bool is_proven() const;

@@ -178,6 +178,9 @@ class Lease {
   [[nodiscard]] bool counts(NodeIndex voter, MonoTime now) const;
   // The sending time of the newest ping that `node` has answered.
   [[nodiscard]] MonoTime answered(NodeIndex node) const;
+  // Returns whether a ping still counts as unanswered although an answer has followed the newest one. If it
+  // was lost, answered() stays one ping behind until the link is replaced.
+  [[nodiscard]] bool may_have_lost_ping(NodeIndex node) const;
 
   // When it was lost last, or when this node began to wait for its first.
   [[nodiscard]] MonoTime lapsed_at() const { return lapsed_at_; }
@@ -204,6 +207,7 @@ class Lease {
   struct LinkPings {
     std::uint64_t link = 0;
     UnansweredPings unanswered;
+    bool has_answer_since_ping = false;
   };
   struct Row {
     [[nodiscard]] const UnansweredPings& unanswered() const { return links[in_use].unanswered; }
