@@ -128,6 +128,10 @@ def expects_copy(trial: Trial, node: Node, finding: Finding) -> bool:
         for seen in (seen for seen in observations if seen.has_restarted(node.number)):
             if trial.dataset.moving.current or seen.persistence is Persistence.CACHE and seen.primary == node.number:
                 return True
+    # A cache that has got persistence loads the file of an old full sync, which can have writes that an earlier step has lost.
+    if trial.topology.persistence is Persistence.CACHE and any(
+            seen.persistence is not Persistence.CACHE and each.has_dump for seen in observations for each in seen.downtimes_of(node.number)):
+        return True
     # A full sync from the previous release does not show where its data comes from, and its primaries expire keys after a handover.
     return trial.has_placed_files or trial.has_run_previous or any(map(may_discard_data, observations))
 

@@ -155,7 +155,8 @@ class Injector:
                 remove(node.dump)
             dump = node.dump.read_bytes() if node.dump.exists() else b""
             keeps_until = durable_until(persistence, cause, started, self._snapshot_time(dump))
-            self._stops[node] = Downtime(node.number, cause, started, keeps_until=keeps_until, has_dump=bool(dump))
+            self._stops[node] = Downtime(node.number, cause, started, keeps_until=keeps_until, has_dump=bool(dump),
+                                         runs_previous_release=node.binary == Program.PREVIOUS.path)
             self.downtimes.append(self._stops[node])
 
     @contextlib.contextmanager
