@@ -919,8 +919,8 @@ plant(cluster/node/placement/node_replacement.cc
   [[if (roll_call.has_moved_to_replaced_owner()]]
   [[if (!sim::has_cache_bug("keep_previous_shard") && roll_call.has_moved_to_replaced_owner()]])
 plant(cluster/node/members/forming.cc
-  [[&& !conditions_.is_present(self().primary))]]
-  [[&& !conditions_.is_present(self().primary) && !sim::has_cache_bug("leave_lost_primary"))]])
+  [[&& !confirm_primary(now))]]
+  [[&& !confirm_primary(now) && !sim::has_cache_bug("leave_lost_primary"))]])
 plant(cluster/node/placement/node_replacement.cc
   [[&& !is_left_out)]]
   [[&& (!is_left_out || sim::has_cache_bug("keep_plan_of_others")))]])

@@ -216,7 +216,7 @@ class Member final : private KnowledgeOwner, public Part {
                       {addresses, bans, bus_links, decisions, unverified, heartbeats, places, removal, rows}};
   Forming forming{owned,
                   {decisions, epochs, discovery, owners, roles, seeds, removal_check, bus_links, rows, guard,
-                   versions, quorum, role_checker}};
+                   versions, quorum, role_checker, heartbeats}};
   SlotTransfer transfer{owned,
                         {decisions, epochs, heartbeats, in_sync, marks, owners, guard, roles, records,
                          write_lease, own_claim, quorum}};

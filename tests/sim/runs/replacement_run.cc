@@ -287,7 +287,7 @@ void leave_last_copy_on_new_replica(CacheStage& stage) {
   stage.sim.run_for(50ms);
   std::vector<Host*> victims = stage.pods;
   for (Host* survivor : {crowded[1], in_need[0]}) std::erase(victims, survivor);
-  stage.remove(victims, PodEnd::kKilled);
+  stage.remove(victims, PodEnd::kVanishes);
   stage.sim.run_for(3s);
   stage.create_missing();
 }

@@ -11,6 +11,7 @@
 #include <skein/cluster/topology/slot_ranges.h>
 
 #include "elections/roles.h"
+#include "links/heartbeats.h"
 #include "members/discovery.h"
 #include "members/forming.h"
 #include "members/removal_check.h"
@@ -47,6 +48,7 @@ constexpr milliseconds kReplicaConnectTimeout{5000};
 // A new replica may switch primaries for this long, which is enough to notice that another node has picked
 // the same primary or was assigned to it.
 constexpr seconds kMayChooseAgain{15};
+constexpr milliseconds kJustHeard{150};
 
 }  // namespace
 
@@ -536,6 +538,15 @@ bool Forming::has_joined() const {
   return shared_.has_served || (all.failed_owners > 0 && uses_.quorum.reaches_quorum());
 }
 
+bool Forming::confirm_primary(Now now) {
+  const NodeIndex primary = self().primary;
+  if (primary.is_none()) return false;
+  if (!conditions_.is_silent(primary, kJustHeard, now.mono)) return true;
+  if (links(primary).can_send() && !health(primary).ping_pending())
+    uses_.heartbeats.send_gossip(MessageType::kPing, primary, {}, now);
+  return false;
+}
+
 void Forming::run_as_spare(Now now) {
   // Keep the choice of primary open while the cluster is down, because the failed primary may be the one that
   // needs a replica.
@@ -549,10 +560,13 @@ void Forming::run_as_spare(Now now) {
   if (now.mono < retry_at_ || !knows_cluster() || !find_awaited_replica(now.mono).is_none()) return;
   // The random delay keeps two replicas from both leaving a primary that has only one too many.
   retry_at_ = now.mono + milliseconds(300 + random_.below(1500));
-  // If its primary does not answer, this replica may have the shard's last copy.
-  if (self().is_replica() && keys_.total_keys() > 0 && !conditions_.is_present(self().primary)) return;
   const NodeIndex primary = choose_primary();
   if (primary.is_none()) return;
+  // If its primary does not answer, this replica may have the shard's last copy.
+  if (self().is_replica() && keys_.total_keys() > 0 && !confirm_primary(now)) {
+    retry_at_ = now.mono;
+    return;
+  }
   uses_.decisions.decide(EventLevel::kNotice, "kFollowInNeed",
                          fmt::format("Becoming a replica of {}, which needs a replica",
                                      name_node(topology_.node(primary))),

@@ -20,6 +20,7 @@ namespace skein::member {
 class Decisions;
 class Epochs;
 class Discovery;
+class Heartbeats;
 class Links;
 class NodeEditor;
 class Owners;
@@ -46,6 +47,7 @@ class Forming final : public Part {
     Versions& versions;
     const NodeQuorum& quorum;
     RoleChecker& role_checker;
+    Heartbeats& heartbeats;
   };
   Forming(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -126,6 +128,8 @@ class Forming final : public Part {
   void join(const forming::SurveyFinding& finding, Now now);
   void finish_joining(Now now);
   void run_as_spare(Now now);
+  // Returns whether this replica has just heard from its primary. If not, it pings the primary.
+  [[nodiscard]] bool confirm_primary(Now now);
   [[nodiscard]] bool is_empty_primary() const;
   [[nodiscard]] bool knows_cluster() const;
   [[nodiscard]] NodeIndex find_awaited_replica(MonoTime now) const;
