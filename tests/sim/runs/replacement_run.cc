@@ -50,6 +50,10 @@ class CacheStage {
   }
 
   void remove(const std::vector<Host*>& victims, PodEnd end) {
+    std::set<KeyValue> kept_by_shard;
+    for (const Write& write : writes_) {
+      if (is_kept_by_shard(write)) kept_by_shard.insert(write.value);
+    }
     for (Host* victim : victims) {
       victim->note("is deleted");
       *std::ranges::find(pods, victim) = nullptr;
@@ -59,7 +63,12 @@ class CacheStage {
       if (end == PodEnd::kStops) victim->shut_down();
     }
     if (end == PodEnd::kKeepsRunning) partition(victims);
-    std::erase_if(writes_, [&](const Write& write) { return give_up(write); });
+    // A replica that moved to another shard while its own still had a write has given up that copy.
+    std::erase_if(writes_, [&](const Write& write) {
+      if (!kept_by_shard.contains(write.value) || is_kept_by_shard(write)) return give_up(write);
+      sim.data().sync_rules()->on_copies_replaced(write.value);
+      return true;
+    });
     if (end != PodEnd::kStops) return;
     sim.run_until([&] { return std::ranges::none_of(victims, &Host::is_up); }, 10s);
     for (Host* victim : victims) victim->kill();
@@ -160,6 +169,11 @@ class CacheStage {
 
   static bool holds(const Host* pod, const Write& write) {
     return pod != nullptr && pod->data().data().value(write.slot, write.key) != 0;
+  }
+  [[nodiscard]] bool is_kept_by_shard(const Write& write) const {
+    return std::ranges::any_of(pods, [&](const Host* pod) {
+      return holds(pod, write) && (!pod->is_up() || pod->node().topology().is_in_own_shard(write.slot));
+    });
   }
   // Returns true, and excuses the write's loss, if no current pod has it.
   bool give_up(const Write& write) {
