@@ -155,6 +155,7 @@ void SyncRules::on_shown(const Host& host, KeyValue value, WorldTime now) {
 
 void SyncRules::on_restored(const Host& target, KeyValue value) {
   outcome(value).has_asynchronous_target = !is_in_force(target.node().sync.shard_record());
+  for (KeyValue at = value; at != 0; at = ledger_.at(at).previous) outcome(at).last_target = &target;
 }
 
 void SyncRules::on_moved(KeyValue value) {
@@ -356,7 +357,8 @@ void SyncRules::review_recovery(const Shard& shard, const insync::Record& before
 }
 
 // is_complete() ignores migrated slots, whose keys may have left the shard. A write to such a slot is exempt
-// if a member of `before` executed it, and the files of all members lost it in their restart.
+// if a member of `before` executed it or received its key, and the files of all members lost it in their
+// restart.
 void SyncRules::exempt_moved_writes(const Host& winner, const insync::Record& before) {
   std::vector<KeyValue> missing = missing_on(winner, {});
   for (const insync::Member& member : before.members) {
@@ -364,8 +366,12 @@ void SyncRules::exempt_moved_writes(const Host& winner, const insync::Record& be
     const WriteLedger::Set held = ledger_.held_in(cluster_.hosts().at(member.node)->data().data());
     std::erase_if(missing, [&](KeyValue value) { return held[value]; });
   }
-  std::erase_if(missing,
-                [&](KeyValue value) { return before.find(ledger_.at(value).host->node_id()) == nullptr; });
+  const auto is_member = [&](const Host* host) {
+    return host != nullptr && before.find(host->node_id()) != nullptr;
+  };
+  std::erase_if(missing, [&](KeyValue value) {
+    return !is_member(ledger_.at(value).host) && !is_member(outcome(value).last_target);
+  });
   exempt_lost_copies(missing, before);
 }
 
