@@ -288,7 +288,6 @@ void lose_last_survivor(CacheStage& stage) {
   stage.replace({stage.pods[0]});
 }
 
-// A new replica can change its mind, and choose a primary whose loss it has not noticed yet.
 // The new replica believes that its shard has one replica too many, and that another shard has none.
 void leave_last_copy_on_new_replica(CacheStage& stage) {
   stage.replace({stage.shard()[1]});
@@ -306,6 +305,7 @@ void leave_last_copy_on_new_replica(CacheStage& stage) {
   stage.create_missing();
 }
 
+// A new replica can change its mind, and choose a primary whose loss it has not noticed yet.
 void follow_lost_primary(CacheStage& stage) {
   Host* mover = stage.shard(CacheStage::kSlots[1])[1];
   const std::vector<Host*> lost = stage.shard();
