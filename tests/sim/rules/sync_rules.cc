@@ -155,10 +155,12 @@ void SyncRules::on_shown(const Host& host, KeyValue value, WorldTime now) {
 
 void SyncRules::on_restored(const Host& target, KeyValue value) {
   outcome(value).has_asynchronous_target = !is_in_force(target.node().sync.shard_record());
-  for (KeyValue at = value; at != 0; at = ledger_.at(at).previous) outcome(at).last_target = &target;
+  outcome(value).last_target = &target;
 }
 
 void SyncRules::on_moved(KeyValue value) {
+  const Host* target = outcome(value).last_target;
+  for (KeyValue at = value; at != 0; at = ledger_.at(at).previous) outcome(at).moved_to = target;
   if (!outcome(value).has_asynchronous_target) return;
   for (KeyValue at = value; at != 0; at = ledger_.at(at).previous) outcome(at).is_protected = false;
 }
@@ -370,7 +372,7 @@ void SyncRules::exempt_moved_writes(const Host& winner, const insync::Record& be
     return host != nullptr && before.find(host->node_id()) != nullptr;
   };
   std::erase_if(missing, [&](KeyValue value) {
-    return !is_member(ledger_.at(value).host) && !is_member(outcome(value).last_target);
+    return !is_member(ledger_.at(value).host) && !is_member(outcome(value).moved_to);
   });
   exempt_lost_copies(missing, before);
 }

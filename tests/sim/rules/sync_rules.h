@@ -61,6 +61,7 @@ class SyncRules {
     bool is_protected = false;
     bool has_asynchronous_target = false;
     const Host* last_target = nullptr;  // The last node to which MIGRATE sent a key with this write.
+    const Host* moved_to = nullptr;     // The same, once the source has deleted its copy.
     // The primary that showed the write without a member on another host, until such a member has it.
     const Host* sole_holder = nullptr;
     Exemption exemption;
