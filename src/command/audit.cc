@@ -80,6 +80,14 @@ void audit_now(Call& call, std::uint64_t secrets) {
                    call.arguments, secrets);
 }
 
+std::uint64_t find_password_rules(std::span<const std::string_view> arguments) {
+  std::uint64_t mask = 0;
+  for (std::size_t i = 0; i < std::min(arguments.size(), kMaxAuditedArguments); ++i) {
+    if (arguments[i].find_first_of("><#!") == 0) mask |= std::uint64_t{1} << i;
+  }
+  return mask;
+}
+
 void audit_concluded(const NodeView& node, const Session& session, const Command& command,
                      std::span<const std::string_view> arguments, std::uint64_t secrets) {
   if (command.is_audited() && node.facts.log_audited != nullptr)

@@ -272,11 +272,7 @@ void Dispatcher::conclude(const ConcludedCall& call) {
   const bool slow = took >= parts_.stats.traffic.thresholds().slow && !call.command.is(flag::kSkipSlowlog);
   if (slow && call.session != nullptr && !call.arguments.empty())
     note_slow(call.arguments, call.secrets, *call.session, took);
-  if (call.error_code.empty()) {
-    if (call.session != nullptr)
-      audit_concluded(*node_, *call.session, call.command, call.arguments, call.secrets);
-    return;
-  }
+  if (call.error_code.empty()) return;
   parts_.stats.fail(call.command.index);
   parts_.stats.count_error(call.error_code);
 }

@@ -23,7 +23,10 @@ void run_audited(Call& call);
 // error, or if the process is about to exit. `secrets` is a mask like Call::secrets.
 void audit_now(Call& call, std::uint64_t secrets = 0);
 
-// Logs a suspended call that has succeeded without running again, if its command is audited.
+// Returns a mask of the arguments of a valid ACL SETUSER that add or remove a password or its hash.
+std::uint64_t find_password_rules(std::span<const std::string_view> arguments);
+
+// Logs a suspended call that makes its change without running again, if its command is audited.
 void audit_concluded(const NodeView& node, const Session& session, const Command& command,
                      std::span<const std::string_view> arguments, std::uint64_t secrets);
 

@@ -1,4 +1,5 @@
 // Implements the SCRIPT subcommands.
+#include <skein/command/audit.h>
 #include <skein/command/handling/help.h>
 #include <skein/command/table/spec_list.h>
 #include <skein/services/process_actions.h>
@@ -65,6 +66,7 @@ constexpr CommandSpec kScriptExists{
 
 void script_flush(Call& call) {
   if (!has_flush_mode(call)) return call.reply.error("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
+  audit_now(call);  // Redis does not flag this command as administrative or as a write.
   ScriptCache& cache = services_of(call).scripts.cache;
   const std::size_t count = cache.size();
   const std::size_t bytes = cache.engine_memory();

@@ -358,6 +358,7 @@ void sentinel_debug(Call& call) {
                                           errors::shown(call.arg(i), kShown)));
     }
     periods.*found->value = std::min(milliseconds(*number), kLongestWait);
+    audit_now(call);  // The change stays even if a later option is invalid.
   }
   call.reply.ok();
 }

@@ -44,15 +44,6 @@ void refuse_shared_user(Call& call, std::string_view name) {
   call.reply.error("ERR " + describe_shared_name(shared_user_name(name)));
 }
 
-// Returns a mask of the arguments that add or remove a password or its hash.
-std::uint64_t find_password_rules(const Call& call) {
-  std::uint64_t mask = 0;
-  for (std::size_t i = 2; i < std::min<std::size_t>(call.size(), 64); ++i) {
-    if (call.arg(i).find_first_of("><#!") == 0) mask |= std::uint64_t{1} << i;
-  }
-  return mask;
-}
-
 // The rules are applied to a copy of the user, so an invalid rule leaves the user unchanged.
 void acl_setuser(Call& call) {
   for (std::size_t i = 2; i < call.size(); ++i) call.keep_secret(i);
@@ -75,7 +66,7 @@ void acl_setuser(Call& call) {
   if (changes_shared_user(call.node.settings, users.find(name).get(), user))
     return refuse_shared_user(call, name);
   // SLOWLOG hides all arguments, as in Redis. These are valid, so the log can show all but the passwords.
-  audit_now(call, find_password_rules(call));
+  audit_now(call, find_password_rules(call.arguments));
   call.node.access.before_user_change(call.session, user.name);
   users.put(std::move(user));
   call.reply.ok();

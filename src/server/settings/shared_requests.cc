@@ -1,10 +1,12 @@
 #include "shared_requests.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
 #include <skein/base/text.h>
+#include <skein/command/audit.h>
 #include <skein/config/config.h>
 #include <skein/dispatch/dispatcher.h>
 #include <skein/server/log/log.h>
@@ -37,7 +39,7 @@ void SharedRequests::change(Call& call, SharedChange change) {
     return call.reply.error(
         "ERR A change of the shared settings waits for other nodes, and cannot be part of a transaction or script");
   Session& client = call.session;
-  Request request{std::move(change), &call.command, call.secrets};
+  Request request{std::move(change), &call.command, &call.node, call.secrets};
   if (const auto allowed = authorize(client, request); !allowed)
     return call.reply.error(allowed.error().message());
   std::size_t bytes = 0;
@@ -107,12 +109,28 @@ Result<std::string> SharedRequests::edit(const Session& client, std::string_view
        .has_remote_logins = !client.local || std::ranges::any_of(nodes(), is_on_other_host)});
   request.work += read_ticks() - began;
   if (!next) return next.error();
+  // From here on, the change can take effect even if the client disconnects or gets UNCERTAIN.
+  audit_once(client, request);
   return encode_shared_document(*next);
+}
+
+void SharedRequests::audit_once(const Session& client, Request& request) {
+  if (std::exchange(request.is_audited, true)) return;
+  const std::vector<std::string>& kept = client.suspended->call.arguments;
+  const std::vector<std::string_view> arguments(kept.begin(), kept.end());
+  std::uint64_t secrets = request.secrets;
+  if (request.change.kind == SharedChange::Kind::kSetUser) {
+    // SLOWLOG hides all rules. These are valid, so the log can show all but the passwords.
+    secrets &= (std::uint64_t{1} << request.change.first_argument) - 1;
+    secrets |= find_password_rules(arguments);
+  }
+  audit_concluded(*request.node, client, *request.command, arguments, secrets);
 }
 
 void SharedRequests::finish(Session& client, const Result<SettingsRecord::Confirmation>& outcome) {
   const auto request = requests_.extract(&client);
   if (request.empty() || client.suspended == nullptr) return;
+  if (outcome) audit_once(client, request.mapped());  // A takeover has no edit that logs it.
   // The client that has set the first password on all nodes can go on without logging in.
   if (outcome && request.mapped().was_open && !parts_.access.is_open()) Access::verify_login(client);
   const std::string_view error = outcome ? std::string_view() : outcome.error().message();

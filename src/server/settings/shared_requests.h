@@ -15,6 +15,7 @@ class Config;
 class Dispatcher;
 class Keyspace;
 class Log;
+class NodeView;
 class Session;
 struct NodeFacts;
 
@@ -42,14 +43,17 @@ class SharedRequests final : public SharedSettingsActions {
   struct Request {
     SharedChange change;
     const Command* command = nullptr;
+    const NodeView* node = nullptr;
     std::uint64_t secrets = 0;  // As Call::secrets.
     Ticks work = 0;             // The time spent on validation, which SLOWLOG shows.
     SettingsRecord::RequestId id = 0;
     bool was_open = false;  // When the change was validated, this node had peers and needed no login.
+    bool is_audited = false;
   };
 
   [[nodiscard]] Result<void> authorize(const Session& client, const Request& request);
   [[nodiscard]] Result<std::string> edit(const Session& client, std::string_view current);
+  static void audit_once(const Session& client, Request& request);
   void finish(Session& client, const Result<SettingsRecord::Confirmation>& outcome);
 
   Parts parts_;

@@ -16,7 +16,7 @@ from testbed.replication import wait_caught_up  # noqa: E402
 from testbed.resp import Connection  # noqa: E402
 from testbed.sentinels import Sentinel  # noqa: E402
 from testbed.shared_settings import library, sharing_cluster  # noqa: E402
-from testbed.sync import request, wait_log  # noqa: E402
+from testbed.sync import pause, request, wait_log  # noqa: E402
 
 PREFIX = "Administrative command from "
 SECRET = "hunter2"
@@ -48,6 +48,7 @@ class Standalone(AuditTest):
                          ("config set maxmemory 1gb", 'CONFIG SET "maxmemory" "1gb"'), ("ACL DELUSER app", 'ACL DELUSER "app"'),
                          ("ACL LOG RESET", 'ACL LOG "RESET"'), ("SLOWLOG RESET", "SLOWLOG RESET"), ("FUNCTION FLUSH", "FUNCTION FLUSH"),
                          ("CLIENT KILL TYPE pubsub", 'CLIENT KILL "TYPE" "pubsub"'), ("DEBUG POPULATE 1", 'DEBUG "POPULATE" "1"'),
+                         ("SCRIPT FLUSH", "SCRIPT FLUSH"), ("SCRIPT FLUSH x", None),
                          *((words, None) for words in ("SET a 1", "DEL a", "CONFIG GET port", "CONFIG SET maxmemory x", "FLUSHALL x", "ACL LOG", "ACL LIST",
                                                        "CLIENT LIST", "SLOWLOG GET", "COMMANDLOG LEN slow", "LATENCY DOCTOR", "HOTKEYS GET",
                                                        "CLUSTER DOCTOR", "CLUSTER SUMMARY", "DEBUG DIGEST", "REPLCONF capa eof")))
@@ -128,10 +129,21 @@ class OtherModes(AuditTest):
         server = self.enterContext(sharing_cluster(rename_command=["CONFIG", SECRET])).servers[0]
         self.assert_logs(server, ("CLUSTER SAVECONFIG", "CLUSTER SAVECONFIG"), ("CLUSTER SETSLOT 1 STABLE", 'CLUSTER SETSLOT "1" "STABLE"'),
                          (f"CLUSTER APPLY {SECRET} SET hz 11", 'CLUSTER APPLY (redacted) "SET" "hz" "11"'),
-                         (f"CLUSTER APPLY ACL SETUSER app >{SECRET}", 'CLUSTER APPLY "ACL" "SETUSER" (redacted) (redacted)'),
+                         (f"CLUSTER APPLY ACL SETUSER app on >{SECRET} +get", 'CLUSTER APPLY "ACL" "SETUSER" "app" "on" (redacted) "+get"'),
+                         (f"CLUSTER APPLY ACL SETUSER app {SECRET}", None), ("CLUSTER SETTINGS RELEASE hz", 'CLUSTER SETTINGS "RELEASE" "hz"'),
                          *((words, None) for words in (f"CLUSTER APPLY {SECRET} SET hz x", "CLUSTER SETTINGS LIST", "CLUSTER REBALANCE STATUS",
                                                        "CLUSTER REBALANCE DRYRUN", "CLUSTER DRAIN DRYRUN", "CLUSTER GETSLOTMIGRATIONS")))
         wait_log(server, "user:app")
+
+    def test_a_shared_change_is_logged_although_its_client_leaves_before_the_reply(self):
+        server, other, frozen = self.enterContext(sharing_cluster()).servers
+        server.ask("CLUSTER", "APPLY", "CONFIG", "SET", "hz", 11)
+        before = len(logged(server))
+        pause(frozen)  # The reply waits for this node.
+        with server.connect() as client:
+            client.send(b"CLUSTER APPLY ACL SETUSER app on\r\n")
+            wait_until(lambda: other.ask("ACL", "GETUSER", "app"), 10, "the user on another node")
+        self.assertEqual(['CLUSTER APPLY "ACL" "SETUSER" "app" "on"'], logged(server)[before:])
 
     def test_discovery_port(self):
         group = self.enterContext(Group())
@@ -148,6 +160,7 @@ class OtherModes(AuditTest):
                          (f"SENTINEL SET shop quorum 2 auth-pas {SECRET}", 'SENTINEL SET "shop" "quorum" "2" (redacted) (redacted)'),
                          (f"SENTINEL CONFIG SET sentinel-pass {SECRET}", 'SENTINEL CONFIG "SET" "sentinel-pass" (redacted)'),
                          (f"ACL SETUSER app >{SECRET}", 'ACL SETUSER "app" (redacted)'),
+                         ("SENTINEL DEBUG ping-period 777 bogus 1", 'SENTINEL DEBUG "ping-period" "777" "bogus" "1"'),
                          *((words, None) for words in ("SENTINEL MASTERS", "SENTINEL CONFIG GET *", "SENTINEL DEBUG", "SENTINEL HELP",
                                                        f"SENTINEL IS-MASTER-DOWN-BY-ADDR {primary.host} {primary.port} 0 *")))
 
