@@ -99,7 +99,7 @@ class Haproxy(unittest.TestCase):
         debian_packages("haproxy")
         self.group = Group(password=PASSWORD, cluster_node_timeout=1000 * self.NODE_TIMEOUT, min_sync_replicas=1, enable_debug_command="yes")
         self.endpoint = Endpoint("127.0.0.1", [PASSWORD], timeout=patience(60), port=free_port())
-        example = indented_commands("clients", "Use one address").replace("bind :6379", f"bind 127.0.0.1:{self.endpoint.port}")
+        example = indented_commands("clients", "Use one address").replace("bind 127.0.0.1:6379", f"bind 127.0.0.1:{self.endpoint.port}")
         for number, server in enumerate(self.group.servers, 1):
             server.options["metrics-port"] = free_port()
             example = example.replace(f"10.0.0.{number}:6379", f"{server.address} port {server.options['metrics-port']}")
