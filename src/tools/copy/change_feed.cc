@@ -11,6 +11,14 @@ namespace {
 // The memory of a name in the set, besides its text.
 constexpr std::size_t kBytesPerName = 80;
 
+// A server closes a subscriber that reads too slowly, and gives the reason only in its own log. The hint
+// extends the first sentence, because the warning about a rescan shows only that one.
+Error explain_lost_subscription(const Error& error) {
+  return Error(
+      error.message().substr(0, error.message().find(". ")) +
+      "; if this repeats while the node is running, raise its client-output-buffer-limit for pubsub");
+}
+
 }  // namespace
 
 ChangeFeed::~ChangeFeed() {
@@ -55,10 +63,10 @@ Result<void> ChangeFeed::on_message(Reply& message) {
 
 Result<void> ChangeFeed::exchange_ping(Subscription& subscription) {
   BlockingClient& client = *subscription.primary.client;
-  if (auto sent = client.send("*1\r\n$4\r\nPING\r\n"); !sent) return sent;
+  if (auto sent = client.send("*1\r\n$4\r\nPING\r\n"); !sent) return explain_lost_subscription(sent.error());
   for (bool has_pong = false; !has_pong;) {
     auto replies = client.receive(1);
-    if (!replies) return replies.error();
+    if (!replies) return explain_lost_subscription(replies.error());
     const std::scoped_lock lock(mutex_);
     for (Reply& reply : *replies) {
       has_pong = has_pong || (!reply.parts.empty() && reply.parts[0].is_text("pong"));

@@ -329,7 +329,16 @@ class Rescans(Pair):
         self.assertIn("no marker", copy.finish(1))
         self.assertEqual(self.target.ask("DBSIZE"), 1)
 
+    def test_the_buffer_limit_of_the_source_is_named(self):
+        copy = self.start("--fence").following()
+        self.source.ask("CONFIG", "SET", "client-output-buffer-limit", "pubsub 100kb 0 0")
+        self.source.ask("SET", "k" * 200_000, 1)
+        copy.wait_for("raise its client-output-buffer-limit for pubsub")
+        self.finish(copy)
+
     def test_the_names_of_changed_keys_have_a_limit(self):
+        # Otherwise the source closes the subscription of a slow tool before the tool reaches its own limit.
+        self.source.ask("CONFIG", "SET", "client-output-buffer-limit", "pubsub 0 0 0")
         copy = self.start("--max-keys-per-second", 100).following()
         name, rounds = "k" * 200_000, 0
         with self.source.connect() as client:
