@@ -4,6 +4,8 @@
 
 #include <fmt/ranges.h>
 
+#include <skein/cluster/node/types/names.h>
+
 #include "links/heartbeats.h"
 
 namespace skein::member {
