@@ -39,9 +39,10 @@ listen skein
     bind "${POD_IP}:6379"
     bind 127.0.0.1:6379
     maxconn {{ $clients }}
-    # A retry would wait a second for a primary that has stopped.
+    # A retry would wait for a primary that has stopped.
     retries 0
-    timeout connect 1s
+    # A connection to a primary whose address has vanished waits this long, even after a check has failed.
+    timeout connect 250ms
     # By default, a check would fail after 250 ms, and a slow command would close every connection.
     timeout check 1s
     timeout client 1h
