@@ -34,11 +34,17 @@ std::pair<std::uint64_t, std::int64_t> exact_stamp(const std::string& path) {
 RestartCheck::RestartCheck(Parts parts, const LoadedConfig& loaded)
     : parts_(parts), configured_dir_(parts.settings.dir) {
   watch(loaded);
+  for (WatchedFile& file : files_) file.stamp = exact_stamp(file.path);
 }
 
+// A stamp must date from before its file was read, because an editor may have finished writing since then.
+// A newly included file has no such stamp, and is therefore read once more.
 void RestartCheck::watch(const LoadedConfig& loaded) {
-  files_.clear();
-  const auto add = [&](const std::string& path) { files_.push_back({path, exact_stamp(path)}); };
+  const std::vector<WatchedFile> before = std::exchange(files_, {});
+  const auto add = [&](const std::string& path) {
+    const auto known = std::ranges::find(before, path, &WatchedFile::path);
+    files_.push_back(known != before.end() ? *known : WatchedFile{path, {}});
+  };
   if (!parts_.process.config_file.empty()) add(parts_.process.config_file);
   std::vector<std::string> paths = loaded.searched_directories;
   for (const FileRead& file : loaded.files) paths.push_back(file.path);

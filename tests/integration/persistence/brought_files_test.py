@@ -1,10 +1,12 @@
 #!/usr/bin/python3
 """Tests data files that have trailing bytes, come from other servers, or are symlinked, mounted, locked or in read-only directories."""
 
+import ctypes
 import fcntl
 import os
 import pathlib
 import re
+import select
 import shutil
 import signal
 import socket
@@ -20,6 +22,7 @@ from testbed.filters import under  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.mounts import after, needs_mounts, read_only  # noqa: E402
 from testbed.replication import follow, wait_caught_up  # noqa: E402
+from testbed.waiting import patience  # noqa: E402
 
 MARK = b"0123456789" * 4
 
@@ -316,6 +319,21 @@ class DataDirectories(FilesTest):
         os.rename(backup, server.folder / "dump.rdb")
         server.ask("SAVE")
         self.assertEqual([["precious"]], [self.keys_in(path) for path in server.folder.glob("dump.rdb.kept-*")])
+
+    def test_doctor_notices_an_edit_that_ends_while_it_reads_the_file(self):
+        config, slow = self.elsewhere / "server.conf", self.elsewhere / "slow.conf"
+        server = self.server(arguments=[config], save="3600 1", dir=None)
+        config.write_text(complete := f"dir {server.folder}\n")
+        slow.write_text("hz 10\n" * 100_000)
+        server.start()
+        libc, in_open = ctypes.CDLL(None), 0x20
+        events = libc.inotify_init()
+        self.addCleanup(os.close, events)
+        libc.inotify_add_watch(events, bytes(slow), in_open)
+        config.write_text(f"dir {self.elsewhere}\ninclude {slow}\n")
+        self.assertTrue(select.select([events], [], [], patience(10))[0], "the server did not read the edited file")
+        config.write_text(complete)
+        wait_until(lambda: "kDirectoryNotSaved" not in findings(server), 10, "the warning to end")
 
     def test_doctor_warns_while_a_restart_would_not_return_with_the_data(self):
         config = self.elsewhere / "server.conf"
