@@ -11,8 +11,9 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from testbed import Cluster, wait_until  # noqa: E402
 from testbed.clusters import own_id  # noqa: E402
 from testbed.findings import findings  # noqa: E402
+from testbed.groups import Group  # noqa: E402
 from testbed.replication import wait_caught_up  # noqa: E402
-from testbed.sync import OK, configure, request, wait_finding, wait_info, wait_reply  # noqa: E402
+from testbed.sync import OK, configure, pause, request, wait_finding, wait_info, wait_reply  # noqa: E402
 
 
 class Shard(unittest.TestCase):
@@ -136,6 +137,27 @@ class Restarts(Shard):
         for server in self.cluster.servers:
             server.start()
         wait_until(lambda: b"$4\r\nkept\r\n" in (request(server, "GET", "b") for server in (self.primary, self.replica)), 30, "the key to be served")
+
+
+class FlawedMember(unittest.TestCase):
+    def setUp(self):
+        self.group = self.enterContext(Group(cluster_node_timeout=4000))
+        self.flawed, self.fit = self.group.replicas
+        self.flawed.ask("CONFIG", "SET", "maxmemory", 1000)
+        for server in self.group.servers:
+            wait_finding(server, "kCannotTakeOver")
+
+    def replace_silent_primary(self):
+        pause(self.group.primary)
+        return wait_until(lambda: [each for each in self.group.replicas if each.info()["role"] == "master"], 30, "a new primary")
+
+    def test_a_fit_member_wins_although_it_notices_the_failure_later(self):
+        self.fit.ask("CONFIG", "SET", "cluster-node-timeout", 5200)
+        self.assertEqual([self.fit], self.replace_silent_primary())
+
+    def test_the_flawed_member_takes_over_if_the_fit_one_does_not(self):
+        self.fit.ask("CONFIG", "SET", "cluster-node-timeout", 16000)
+        self.assertEqual([self.flawed], self.replace_silent_primary())
 
 
 if __name__ == "__main__":

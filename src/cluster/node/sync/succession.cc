@@ -105,25 +105,29 @@ Succession::Action Succession::choose_among_members(Now now) {
                            DatasetReport{.stamp = report && report->stamp ? *report->stamp : DataStamp{}});
   };
   const auto is_ready = [](const Candidate& one) { return one.data.can_be_elected && !one.data.is_loading; };
-  const auto is_fit = [&](const Candidate& one) {
-    return uses_.reports.is_healthy(one.member.node) &&
-           !is_flaw(conditions_.obstacle_of(topology_.find(one.member.node)));
+  const auto is_fit = [&](const insync::Member& one) {
+    return uses_.reports.is_healthy(one.node) && !is_flaw(conditions_.obstacle_of(topology_.find(one.node)));
   };
   const auto is_better = [&](const Candidate& one, const Candidate& other) {
     if (is_ready(one) != is_ready(other)) return is_ready(one);
     // Every member has every acknowledged write.
-    if (is_ready(one) && is_fit(one) != is_fit(other)) return is_fit(one);
+    if (is_ready(one) && is_fit(one.member) != is_fit(other.member)) return is_fit(one.member);
     const auto order = compare_candidates(rank(one), rank(other));
     return std::is_eq(order) ? one.member.node > other.member.node : std::is_gt(order);
   };
   const Candidate own{records.me(), *uses_.reports.own().candidacy};
   std::optional<Candidate> best_other;
   milliseconds delay{0};
+  const bool is_flawed = is_flaw(conditions_.obstacle_of(kSelf));
+  bool yields = false;
   for (const insync::Member& member : records.record()->members) {
     if (member == own.member || !uses_.candidates.may_be_intact(member, now.mono) ||
         conditions_.is_unreachable(member.node))
       continue;
     const auto other = uses_.candidates.candidate(member.node);
+    // A fit member may notice a silent primary much later than this one, and announces its offset only then.
+    yields = yields || (is_flawed && !topology_.find(member.node).is_none() && is_fit(member) &&
+                        (!other || is_ready(*other)));
     if (!other) {
       delay = std::max(delay, kMemberOffsetWait);
       continue;
@@ -131,6 +135,7 @@ Succession::Action Succession::choose_among_members(Now now) {
     if (is_better(*other, own)) delay += kMemberRankDelay;
     if (!best_other || is_better(*other, *best_other)) best_other = other;
   }
+  if (yields) delay = std::max<milliseconds>(delay, settings_.node_timeout);
   if (now.mono - *vacant_since_ < delay) return Action::kWait;
   if (records.is_member() && own.data.can_be_elected && data_.is_whole) return Action::kFailOver;
   if (best_other) copy_from(*best_other, now);
