@@ -80,8 +80,9 @@ class HotKeys {
     CpuTime cpu;
   };
 
-  HotKeys(const Options& chosen, Now now, CpuTime cpu, std::uint64_t seed)
+  HotKeys(const Options& chosen, Now now, CpuTime cpu, double tick_rate, std::uint64_t seed)
       : options(chosen),
+        ticks_per_micro(tick_rate),
         selects_slots(chosen.slots.any()),
         started_at(now.wall),
         start{now.mono, cpu},
@@ -97,6 +98,8 @@ class HotKeys {
   }
 
   const Options options;
+  // The server keeps refining its estimate of this rate, but the report of a stopped session must not change.
+  const double ticks_per_micro;
   const bool selects_slots;
   const UnixMillis started_at;
   const Moment start;

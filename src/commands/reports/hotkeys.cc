@@ -106,6 +106,7 @@ void hotkeys_start(Call& call) {
   HotKeysParser parser(call);
   if (!parser.parse()) return;
   traffic.set_hot_keys(std::make_unique<HotKeys>(parser.options, call.now, read_cpu_time(call),
+                                                 call.node.facts.ticks_per_micro,
                                                  call.keyspace.context().random.next()));
   call.reply.ok();
 }
@@ -160,7 +161,7 @@ void hotkeys_get(Call& call) {
   if (session == nullptr) return call.reply.null();
   const HotKeys::Options& options = session->options;
   const HotKeys::Moment end = session->end.value_or(HotKeys::Moment{call.now.mono, read_cpu_time(call)});
-  const double ticks_per_micro = call.node.facts.ticks_per_micro;
+  const double ticks_per_micro = session->ticks_per_micro;
   const auto micros = [&](const CallCost& cost) { return static_cast<double>(cost.ticks) / ticks_per_micro; };
   std::vector<std::pair<std::string_view, std::int64_t>> totals;
   const auto total = [&](bool is_shown, std::string_view name, auto value) {
