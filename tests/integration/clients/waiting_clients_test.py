@@ -7,11 +7,11 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Server, request_bytes, wait_until  # noqa: E402
+from testbed import Server, request_bytes  # noqa: E402
 from testbed.clusters import own_id  # noqa: E402
 from testbed.migration import MigrationTest  # noqa: E402
 from testbed.resp import Closed  # noqa: E402
-from testbed.sync import pause, wait_info  # noqa: E402
+from testbed.sync import OK, pause, wait_info, wait_reply  # noqa: E402
 
 WORKERS = 600
 
@@ -51,7 +51,7 @@ class WaitingClients(MigrationTest):
 
     def test_uncommitted_jobs_do_not(self):
         self.start(sync_replication="yes", min_sync_replicas=1, cluster_node_timeout=60000)
-        wait_until(lambda: self.source.ask("SET", "{b}ready", 1), 30, "the replica to be in sync")
+        wait_reply(self.source, "SET {b}ready 1", OK)
         pause(self.replica_of[self.source])
         self.assertEqual(0, self.push_and_kill(self.source, 5))
 
