@@ -13,7 +13,7 @@ from testbed.clusters import own_id  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.groups import Group  # noqa: E402
 from testbed.replication import wait_caught_up  # noqa: E402
-from testbed.sync import OK, configure, pause, request, wait_finding, wait_info, wait_reply  # noqa: E402
+from testbed.sync import OK, configure, pause, request, wait_finding, wait_info, wait_log, wait_reply  # noqa: E402
 
 
 class Shard(unittest.TestCase):
@@ -147,17 +147,31 @@ class FlawedMember(unittest.TestCase):
         for server in self.group.servers:
             wait_finding(server, "kCannotTakeOver")
 
-    def replace_silent_primary(self):
-        pause(self.group.primary)
+    def wait_for_new_primary(self):
         return wait_until(lambda: [each for each in self.group.replicas if each.info()["role"] == "master"], 30, "a new primary")
 
     def test_a_fit_member_wins_although_it_notices_the_failure_later(self):
         self.fit.ask("CONFIG", "SET", "cluster-node-timeout", 5200)
-        self.assertEqual([self.fit], self.replace_silent_primary())
+        pause(self.group.primary)
+        self.assertEqual([self.fit], self.wait_for_new_primary())
+        self.assertNotIn("proposes itself", self.flawed.log())
 
     def test_the_flawed_member_takes_over_if_the_fit_one_does_not(self):
         self.fit.ask("CONFIG", "SET", "cluster-node-timeout", 16000)
-        self.assertEqual([self.flawed], self.replace_silent_primary())
+        pause(self.group.primary)
+        wait_log(self.flawed, "It leaves the failover to a fit member")
+        self.assertIn("leaves the failover", findings(self.flawed)["kSyncNoPrimary"]["text"])
+        self.assertNotEqual("0", self.flawed.info()["cluster_doctor_critical"])
+        self.assertEqual([self.flawed], self.wait_for_new_primary())
+
+    def test_a_forced_failover_ends_the_wait(self):
+        for server, timeout in ((self.fit, 60000), (self.flawed, 8000)):
+            server.ask("CONFIG", "SET", "cluster-node-timeout", timeout)
+        pause(self.group.primary)
+        wait_log(self.flawed, "It leaves the failover to a fit member")
+        self.flawed.ask("CLUSTER", "FAILOVER", "FORCE")
+        wait_until(lambda: "proposes itself" in self.flawed.log(), 4, "the proposal")
+        self.assertEqual([self.flawed], self.wait_for_new_primary())
 
 
 if __name__ == "__main__":

@@ -191,6 +191,9 @@ void SyncReport::check_own_primary(Findings& found, MonoTime now) const {
             name(up.front()), settings_.is_group() ? "replica-priority 0" : "cluster-replica-no-failover"),
         fmt::format("Run CLUSTER FAILOVER FORCE on {}, which loses no write, or bring back another member",
                     name(up.front())));
+  } else if (records.is_member() && uses_.succession.is_yielding(now)) {
+    add("this node is not fit to take over (see kCannotTakeOver), so it leaves the failover to a member that is",
+        "Wait, because this node takes over after one node timeout if no other member does. CLUSTER FAILOVER FORCE here ends the wait and loses no write");
   } else if (!up.empty()) {
     add(fmt::format("{} has every acknowledged write, but has not been promoted yet", name(up.front())),
         fmt::format(

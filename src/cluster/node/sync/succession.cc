@@ -46,6 +46,7 @@ void Succession::update(Now now) {
   const bool is_vacant = has_restarted || is_sick || (record != nullptr && seems_down(*record));
   if (!is_vacant || std::exchange(seen_record_, record->id) != record->id) {
     vacant_since_.reset();
+    yields_until_.reset();
     recovery_.reset();
     copy_source_.reset();
     uses_.candidates.withdraw();
@@ -91,7 +92,10 @@ Succession::Action Succession::fill_vacancy(Now now) {
   const bool has_member = std::ranges::any_of(records.record()->members, [&](const insync::Member& member) {
     return uses_.candidates.may_be_intact(member, now.mono) && conditions_.is_running(member.node, now.mono);
   });
-  if (!has_member) return recover(now);
+  if (!has_member) {
+    yields_until_.reset();
+    return recover(now);
+  }
   recovery_.reset();
   return choose_among_members(now);
 }
@@ -135,11 +139,26 @@ Succession::Action Succession::choose_among_members(Now now) {
     if (is_better(*other, own)) delay += kMemberRankDelay;
     if (!best_other || is_better(*other, *best_other)) best_other = other;
   }
-  if (yields) delay = std::max<milliseconds>(delay, settings_.node_timeout);
-  if (now.mono - *vacant_since_ < delay) return Action::kWait;
+  if (!yields)
+    yields_until_.reset();
+  else if (!yields_until_)
+    yield_to_fit_member(now);
+  if (is_yielding(now.mono) || now.mono - *vacant_since_ < delay) return Action::kWait;
   if (records.is_member() && own.data.can_be_elected && data_.is_whole) return Action::kFailOver;
   if (best_other) copy_from(*best_other, now);
   return Action::kWait;
+}
+
+void Succession::yield_to_fit_member(Now now) {
+  yields_until_ = *vacant_since_ + settings_.node_timeout;
+  if (!uses_.records.is_member() || !is_yielding(now.mono)) return;
+  uses_.decisions.decide(
+      EventLevel::kNotice, "kSyncYield",
+      fmt::format(
+          "This node is not fit to take over, because {}. It leaves the failover to a fit member, and takes over in {} ms if none does",
+          describe(conditions_.obstacle_of(kSelf)).cause,
+          std::chrono::duration_cast<milliseconds>(*yields_until_ - now.mono).count()),
+      now);
 }
 
 // Every node of the shard runs Recovery on the same reports, and the winner proposes itself.

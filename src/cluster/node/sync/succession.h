@@ -44,6 +44,8 @@ class Succession final : public Part {
   // node with the newest data cannot be promoted.
   [[nodiscard]] const std::optional<insync::Member>& copy_source() const { return copy_source_; }
   [[nodiscard]] bool gives_data_to_primary() const;
+  // Returns whether this member has a flaw, and still leaves the failover to a member without one.
+  [[nodiscard]] bool is_yielding(MonoTime now) const { return yields_until_ && now < *yields_until_; }
   // Returns whether this node may serve a replication link that has this token (rule 8).
   [[nodiscard]] bool accepts(const SyncToken& token) const;
   // Returns the state of the shard's recovery, or null if the shard has a primary or an intact member
@@ -63,6 +65,7 @@ class Succession final : public Part {
   [[nodiscard]] bool seems_down(const insync::Record& record) const;
   [[nodiscard]] Action fill_vacancy(Now now);
   [[nodiscard]] Action choose_among_members(Now now);
+  void yield_to_fit_member(Now now);
   [[nodiscard]] Action recover(Now now);
   void keep_restarted_replicas(Action action, insync::Record& next) const;
   void log_proposal(Action action, Now now);
@@ -72,6 +75,7 @@ class Succession final : public Part {
   const Uses uses_;
   insync::RecordId seen_record_;
   std::optional<MonoTime> vacant_since_;
+  std::optional<MonoTime> yields_until_;
   std::optional<insync::Term> proven_term_;
   std::optional<Recovery> recovery_;
   std::optional<insync::Member> copy_source_;
