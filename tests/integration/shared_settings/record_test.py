@@ -92,6 +92,7 @@ class ThreeNodes(SharingTest):
         self.assert_refused(f"NOQUORUM.*{second.address}", *ADD_USER)
         self.assertIn("TAKEOVER", wait_finding(first, "kSettingsNoQuorum", second.address)["cure"])
         first.ask("CLUSTER", "SETTINGS", "TAKEOVER")
+        self.assertEqual(1, first.log().count('): CLUSTER SETTINGS "TAKEOVER"'))
         self.change("ACL", "SETUSER", "later", "on", ">password")
         for server in second, third:
             wait_info(server.start(), cluster_settings_version=4)
