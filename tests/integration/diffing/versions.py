@@ -34,6 +34,9 @@ def goes_beyond(version, command):
         # Redis 7.4.7 overflows at this TTL, and stores the key although the expiry time is in the past.
         if words[0] == b"RESTORE":
             return words[2:3] == [b"9223372036854775807"]
+        # A score of -0 keeps its sign only in a skip list, which Redis 7.4 may use for a small sorted set. The 7.0 runs cover it.
+        if words[0] in (b"ZADD", b"ZINCRBY"):
+            return b"-0" in words
         # Under both settings, COMMAND DOCS has the form of 7.0, and DEBUG PROTOCOL sends its push before its reply.
         return words[:2] == [b"COMMAND", b"DOCS"] or words[:3] == [b"DEBUG", b"PROTOCOL", b"PUSH"]
     if words[:2] == [b"CLIENT", b"KILL"]:
@@ -63,4 +66,5 @@ def only_encodings_differ(version, command, ours, theirs):
     def encoding(reply):
         return (reply[1] or b"").rpartition(b"encoding:")[2].partition(b" ")[0]
 
-    return (encoding(ours), encoding(theirs)) in [(b"listpack", b"skiplist"), (b"listpack", b"hashtable"), (b"quicklist", b"listpack")]
+    return (encoding(ours), encoding(theirs)) in [(b"listpack", b"skiplist"), (b"listpack", b"hashtable"), (b"intset", b"hashtable"),
+                                                  (b"quicklist", b"listpack")]
