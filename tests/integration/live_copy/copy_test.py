@@ -337,14 +337,15 @@ class Rescans(Pair):
         self.finish(copy)
 
     def test_the_names_of_changed_keys_have_a_limit(self):
-        # Otherwise the source closes the subscription of a slow tool before the tool reaches its own limit.
-        self.source.ask("CONFIG", "SET", "client-output-buffer-limit", "pubsub 0 0 0")
-        copy = self.start("--max-keys-per-second", 100).following()
+        self.source.ask("FLUSHALL")
+        copy = self.start("--max-keys-per-second", 2).following()
         name, rounds = "k" * 200_000, 0
         with self.source.connect() as client:
             while copy.running():
                 rounds += 1
                 client.ask("EVAL", "for i = 1, 20 do local k = ARGV[1] .. i redis.call('set', k, 1) redis.call('del', k) end", 0, f"{rounds}{name}")
+                # Otherwise the source closes the subscription of a slow tool before the tool reaches its own limit.
+                wait_until(lambda: not re.search(rb" omem=[1-9]", client.ask("CLIENT", "LIST", "TYPE", "pubsub")), 60, "the tool to read the names")
         self.assertEqual(copy.finish(1).count("take over 256 MiB"), 3)
 
 
