@@ -470,9 +470,8 @@ void Replication::describe_snapshot(RdbFacts& facts) {
   // Without a backlog, the offset ignores writes. Only a cluster's replication IDs make up for that.
   if (!stored.is_exact && !is_in_cluster()) return;
   const History::Former former = stored.former.value_or(History::Former{});
-  (stored.is_exact ? facts.replication : facts.unsealed_end) = {stored.id, stored.offset,
-                                                                std::max(selected_db(), 0), former.id,
-                                                                former.until};
+  (stored.is_exact ? facts.replication : facts.unsealed_end) =
+      RdbFacts::Replication{stored.id, stored.offset, std::max(selected_db(), 0), former.id, former.until};
   if (stored.is_exact) facts.last_write = stored.last_write;
   facts.ancestry = std::move(stored.ancestry);
 }
