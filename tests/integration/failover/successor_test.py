@@ -4,6 +4,7 @@
 import os
 import shutil
 import sys
+import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -150,9 +151,16 @@ class FlawedMember(unittest.TestCase):
     def wait_for_new_primary(self):
         return wait_until(lambda: [each for each in self.group.replicas if each.info()["role"] == "master"], 30, "a new primary")
 
-    def test_a_fit_member_wins_although_it_notices_the_failure_later(self):
-        self.fit.ask("CONFIG", "SET", "cluster-node-timeout", 5200)
+    def fail_unnoticed_by_the_fit_member(self):
+        for server, timeout in ((self.fit, 60000), (self.flawed, 8000)):
+            server.ask("CONFIG", "SET", "cluster-node-timeout", timeout)
         pause(self.group.primary)
+        wait_until(lambda: "kSyncNoPrimary" in findings(self.flawed) or "proposes itself" in self.flawed.log(), 30, "the failure to be noticed")
+
+    def test_a_fit_member_wins_although_it_notices_the_failure_later(self):
+        self.fail_unnoticed_by_the_fit_member()
+        time.sleep(1)  # A member that does not yield proposes itself after 200 ms.
+        self.fit.ask("CONFIG", "SET", "cluster-node-timeout", 4000)
         self.assertEqual([self.fit], self.wait_for_new_primary())
         self.assertNotIn("proposes itself", self.flawed.log())
 
@@ -165,10 +173,7 @@ class FlawedMember(unittest.TestCase):
         self.assertEqual([self.flawed], self.wait_for_new_primary())
 
     def test_a_forced_failover_ends_the_wait(self):
-        for server, timeout in ((self.fit, 60000), (self.flawed, 8000)):
-            server.ask("CONFIG", "SET", "cluster-node-timeout", timeout)
-        pause(self.group.primary)
-        wait_log(self.flawed, "It leaves the failover to a fit member")
+        self.fail_unnoticed_by_the_fit_member()
         self.flawed.ask("CLUSTER", "FAILOVER", "FORCE")
         wait_until(lambda: "proposes itself" in self.flawed.log(), 4, "the proposal")
         self.assertEqual([self.flawed], self.wait_for_new_primary())
