@@ -102,9 +102,17 @@ void DumpOrigins::claim(const std::string& path, const FileStamp& noted) {
 
 void DumpOrigins::record(const std::string& path, DumpOrigin origin) {
   claim(path);
-  const DumpTarget target(path);
-  if (origin == DumpOrigin::kOutdatedSync && target.has_marked_other_file(path)) target.mark_as_own(path);
   write_save_record(path, dump_record(origin, identify_dump(path)));
+}
+
+// An operator can replace the file at any moment, so the record takes its contents from the claim.
+void DumpOrigins::record_outdated_sync(const std::string& path) const {
+  const DumpTarget target(path);
+  const bool needs_marker = target.has_marked_other_file(path);
+  const auto claim = std::ranges::find(claims_, resolve_dump_path(path), &Claim::path);
+  if (claim == claims_.end() || origin_of(path) != DumpOrigin::kFullSync) return;
+  if (needs_marker) target.mark_as_own(path);
+  write_save_record(path, dump_record(DumpOrigin::kOutdatedSync, claim->contents));
 }
 
 void DumpOrigins::start_record(const std::string& path) {

@@ -35,8 +35,10 @@ class DumpOrigins {
   void claim(const std::string& path);
   // Claims the file if it has this stamp, which an earlier process has noted.
   void claim(const std::string& path, const FileStamp& noted);
-  // Claims the file, and records its origin for the next process. That must be kOwn or one of the syncs.
+  // Claims the file, and records its origin for the next process. That must be kOwn or kFullSync.
   void record(const std::string& path, DumpOrigin origin);
+  // Changes the origin from kFullSync to kOutdatedSync. A file with any other origin is left alone.
+  void record_outdated_sync(const std::string& path) const;
   // If there is no record or no file, records the present state, so that a file that is placed later is
   // recognized. It claims nothing.
   static void start_record(const std::string& path);

@@ -21,10 +21,7 @@ void SyncFile::watch(std::uint64_t missing) {
 void SyncFile::check_changes() {
   if (parts_.keyspace.context().unsaved.total() == changes_) return;
   changes_.reset();
-  const std::string path = parts_.snapshots.path();
-  DumpOrigins& dumps = parts_.snapshots.dumps();
-  if (is_cache() && dumps.origin_of(path) == DumpOrigin::kFullSync)
-    dumps.record(path, DumpOrigin::kOutdatedSync);
+  if (is_cache()) parts_.snapshots.dumps().record_outdated_sync(parts_.snapshots.path());
 }
 
 bool SyncFile::admit_at_startup(bool as_replica) {

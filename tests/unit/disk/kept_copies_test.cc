@@ -159,11 +159,22 @@ TEST_F(KeptFiles, AWeekOfHourlyNamesStaysOwn) {
 TEST_F(KeptFiles, TheNextProcessKnowsAnOutdatedFileButNotItsCopy) {
   put("synced");
   DumpTarget(dump_path()).mark_as_own(dump_path());
-  DumpOrigins().record(dump_path(), DumpOrigin::kOutdatedSync);
+  DumpOrigins origins;
+  origins.record(dump_path(), DumpOrigin::kFullSync);
+  origins.record_outdated_sync(dump_path());
   EXPECT_EQ(DumpOrigins().origin_of(dump_path()), DumpOrigin::kOutdatedSync);
   const bool has_attributes = DumpTarget(dump_path()).is_marked(dump_path());
   replace("synced");
   EXPECT_EQ(DumpOrigins().origin_of(dump_path()) == DumpOrigin::kUnknown, has_attributes);
+}
+
+TEST_F(KeptFiles, ABackupThatReplacedASyncFileDoesNotBecomeOutdated) {
+  put("synced");
+  DumpOrigins origins;
+  origins.record(dump_path(), DumpOrigin::kFullSync);
+  replace("a backup");
+  origins.record_outdated_sync(dump_path());
+  EXPECT_EQ(origins.origin_of(dump_path()), DumpOrigin::kPlaced);
 }
 
 TEST_F(KeptFiles, OneFileIsKeptOnce) {
