@@ -149,7 +149,11 @@ void LongCall::run_slice() {
   sleeps_ = waits_for_failover();
   if (!sleeps_) {
     parts_.dispatcher.begin_batch();
-    if (fiber_->run()) return end();
+    const bool has_ended = fiber_->run();
+    // The script may have read an uncommitted change in this slice, and EXEC may already have its reply.
+    parts_.turns.gate().after_delayed_request(Client::of(call_->session),
+                                              {.arguments = call_->arguments, .command = &call_->command});
+    if (has_ended) return end();
   }
   parts_.turn.end();
   reply_busy_if_due();

@@ -304,6 +304,18 @@ class Holds(SyncTest):
             self.hold("MULTI", ("EVAL", read, 0, "key"), "EXEC", gets=OK + b"+QUEUED\r\n*1\r\n" + bulk(b"1"))
             self.assertEqual(b"7", self.primary.ask("EVAL", read, 0, "{key}other"))
 
+    def test_a_script_that_has_yielded_waits_only_for_what_it_has_seen(self):
+        self.run_all("SET {key}other 7")
+        slow_read = "for i = 1, 8000000 do end return redis.call('GET', ARGV[1])"
+        with self.replica_stopped():
+            self.hold("SET key 1", gets=OK)
+            self.assertEqual(b"7", self.primary.ask("EVAL", slow_read, 0, "{key}other"))
+            self.hold(("EVAL", slow_read, 0, "key"), gets=bulk(b"1"))
+            client = self.send("MULTI", ("EVAL", slow_read, 0, "key"), ("EVAL", slow_read, 0, "{key}other"), "EXEC")
+            sent_before_the_read = OK + b"+QUEUED\r\n" * 2 + b"*2\r\n"
+            self.assertEqual(sent_before_the_read, client.read_exactly(len(sent_before_the_read)))
+            self.held[client] = bulk(b"1") + bulk(b"7")
+
     def test_reads_of_other_streams_are_answered(self):
         self.run_all("XADD other 1-1 f v")
         with self.replica_stopped():
