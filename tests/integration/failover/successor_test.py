@@ -2,10 +2,12 @@
 """A cluster primary checks its replica before it hands over, and a replica replaces a primary that cannot return."""
 
 import os
+import re
 import shutil
 import sys
 import time
 import unittest
+from datetime import datetime, timedelta
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
@@ -175,8 +177,12 @@ class FlawedMember(unittest.TestCase):
     def test_a_forced_failover_ends_the_wait(self):
         self.fail_unnoticed_by_the_fit_member()
         self.flawed.ask("CLUSTER", "FAILOVER", "FORCE")
-        wait_until(lambda: "proposes itself" in self.flawed.log(), 4, "the proposal")
         self.assertEqual([self.flawed], self.wait_for_new_primary())
+        log = self.flawed.log()
+        wait_ms = int(re.search(r"takes over in (\d+) ms", log)[1])
+        yielded, proposed = (datetime.strptime(re.search(rf"^\S+ (.+? [\d:.]{{12}}) .*{text}", log, re.MULTILINE)[1], "%d %b %Y %H:%M:%S.%f")
+                             for text in ("leaves the failover", "proposes itself"))
+        self.assertLess(proposed - yielded, timedelta(milliseconds=wait_ms - 500))
 
 
 if __name__ == "__main__":

@@ -130,8 +130,7 @@ Succession::Action Succession::choose_among_members(Now now) {
       continue;
     const auto other = uses_.candidates.candidate(member.node);
     // A fit member may notice a silent primary much later than this one, and announces its offset only then.
-    yields = yields || (is_flawed && !topology_.find(member.node).is_none() && is_fit(member) &&
-                        (!other || is_ready(*other)));
+    yields = yields || (is_flawed && is_fit(member) && (!other || is_ready(*other)));
     if (!other) {
       delay = std::max(delay, kMemberOffsetWait);
       continue;
