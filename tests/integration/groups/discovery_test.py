@@ -76,7 +76,10 @@ def wait_open(group):
 
 class DiscoveryTest(unittest.TestCase):
     def start(self, **options):
-        return wait_open(self.enterContext(Group(**options)))
+        """Starts a group. A healthy node may not have learned the others' discovery ports yet, so this waits for them."""
+        group = wait_open(self.enterContext(Group(**options)))
+        wait_until(lambda: all(len(ask(server, SENTINELS)) == len(group.servers) - 1 for server in group.servers))
+        return group
 
     def subscribe(self, server, **options):
         client = self.enterContext(connect(server, **options))
