@@ -159,12 +159,13 @@ class ReplicaOutOfSync(SyncTest):
         self.replica.wait_rewritten()
         self.assertEqual(0, self.replica.terminate())
         self.primary.ask("SET", "key", 2)
+        latest = int(self.primary.info()["sync_record"])
         self.primary.kill()
         self.replica.start()
         # The restarted replica never had a link to the primary, so it needs the node timeout to find it down.
         configure([self.replica, *self.voters], "cluster-node-timeout", 2000)
         # Until the replica has the latest record, it considers itself a member and gives other advice.
-        wait_info(self.replica, sync_replicas_in_sync=0)
+        wait_until(lambda: int(self.replica.info()["sync_record"]) >= latest, 30, "the replica to learn the latest record")
         for server in (self.replica, self.voters[0]):
             self.assertRegex(wait_finding(server, "kSyncNoPrimary")["cure"], f"Bring back {self.primary.address}.*TAKEOVER.*lost")
         wait_log(self.replica, "shard has no primary")
