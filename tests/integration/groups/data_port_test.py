@@ -93,7 +93,9 @@ class Standalone(GroupTest):
         self.primary.ask("PUBLISH", "plain", "1")
         self.primary.ask("SPUBLISH", "shard", "2")
         self.fail_over()
-        self.assertEqual([b""] * 4, [client.read_until_closed() for client in clients])
+        self.assertEqual([b""] * 3, [client.read_until_closed() for client in clients[:3]])
+        # A node that becomes a replica without being fenced first sends Redis's error to a blocked client.
+        self.assertRegex(clients[3].read_until_closed(), rb"\A(-UNBLOCKED force unblock .*\r\n)?\Z")
         self.group.wait_healthy()
         self.primary.ask("SPUBLISH", "shard", "3")
         self.assertEqual(["1", "2", "3"], [texts(parse_reply(subscriber.read_reply())[1])[2] for _ in range(3)])
