@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """A short restart costs a group no full sync, and its nodes do not rewrite their AOFs together."""
 
+import contextlib
 import os
 import sys
 import time
@@ -11,6 +12,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from testbed import request_bytes, wait_until  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.groups import Group  # noqa: E402
+from testbed.resp import Closed  # noqa: E402
 from testbed.sync import pause, request, wait_reply  # noqa: E402
 
 MEGABYTE = 1 << 20
@@ -100,12 +102,18 @@ class Costs(unittest.TestCase):
 
     def test_a_node_that_reloads_an_old_file_leaves_the_in_sync_set_until_it_has_synced_in_full(self):
         group = self.start()
+
+        def all_have(key):
+            # The node refuses reads while it is fenced or loading, and closes its clients when it is demoted.
+            with contextlib.suppress(Closed):
+                return group.wait_healthy() and all(request(each, "EXISTS", key) == b":1\r\n" for each in group.servers)
+
         for role in ("replica", "primary"):
             server = group.primary if role == "primary" else group.replicas[0]
             server.ask("SAVE")
             group.primary.ask("SET", role, 1)
             server.ask("DEBUG", "RELOAD", "NOSAVE")
-            wait_until(lambda: group.wait_healthy() and all(each.ask("EXISTS", role) == 1 for each in group.servers), 30, "the key to return")
+            wait_until(lambda role=role: all_have(role), 30, "the key to return")
 
     def test_a_replica_keeps_the_stream_for_the_time_after_its_promotion(self):
         group = self.start()
