@@ -1,9 +1,13 @@
-cmake_minimum_required(VERSION 3.25)
+# This check comes first, because cmake_minimum_required would stop with its own message.
+include(${CMAKE_CURRENT_LIST_DIR}/cmake/SkeinToolchain.cmake)
+cmake_minimum_required(VERSION ${SKEIN_CMAKE_VERSION})
 project(skein VERSION 0.4.0 LANGUAGES CXX)
+skein_check_compiler()
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 

@@ -31,8 +31,6 @@ target_compile_options(skein_flags INTERFACE
   -Wall -Wextra -Wshadow -Wnon-virtual-dtor
   # What a designated initializer leaves out has its default.
   -Wno-missing-field-initializers
-  # gcc 12 finds these in its own std::string and std::vector, where nothing is wrong.
-  -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread -Wno-maybe-uninitialized
   # A fused multiply-add, which compilers use on ARM64, rounds differently and changes GEO results.
   -ffp-contract=off
   -fno-omit-frame-pointer -ffile-prefix-map=${CMAKE_SOURCE_DIR}/=)
@@ -44,8 +42,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   endif()
 endif()
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
-  target_compile_options(skein_flags INTERFACE -Wno-missing-designated-field-initializers
-                                               -Wno-unknown-warning-option -Wno-unused-command-line-argument)
+  target_compile_options(skein_flags INTERFACE -Wno-missing-designated-field-initializers -Wno-unused-command-line-argument)
 endif()
 target_include_directories(skein_flags INTERFACE ${CMAKE_SOURCE_DIR}/include)
 target_compile_definitions(skein_flags INTERFACE ASIO_STANDALONE ASIO_NO_DEPRECATED
@@ -83,16 +80,13 @@ endif()
 
 # gcc accepts a precompiled header only with the machine options that it was compiled with, and -O2 turns these on.
 # With an option missing here, gcc warns and parses the header again.
-include(CheckCXXCompilerFlag)
 set(SKEIN_O2_MACHINE_OPTIONS "")
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_FLAGS_RELEASE MATCHES "-O[23]")
-  foreach(flag -munroll-only-small-loops -mvzeroupper -mearly-ra=all)
-    string(MAKE_C_IDENTIFIER SKEIN_HAS${flag} supported)
-    check_cxx_compiler_flag(${flag} ${supported})
-    if(${supported})
-      list(APPEND SKEIN_O2_MACHINE_OPTIONS ${flag})
-    endif()
-  endforeach()
+  if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+    set(SKEIN_O2_MACHINE_OPTIONS -munroll-only-small-loops -mvzeroupper)
+  elseif(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
+    set(SKEIN_O2_MACHINE_OPTIONS -mearly-ra=all)
+  endif()
 endif()
 
 # Compiles `target` at a lower optimization level than the precompiled header that it uses.
@@ -116,6 +110,13 @@ function(skein_precompiled name)
   # As a list: where there is no ccache, an empty word would be taken for a program.
   set(launcher ${CMAKE_SOURCE_DIR}/cmake/make_anew.sh ${CMAKE_CXX_COMPILER_LAUNCHER})
   set_target_properties(${name} PROPERTIES CXX_COMPILER_LAUNCHER "${launcher}")
+endfunction()
+
+# Compiles `target` with the header that skein_precompiled(name) has built. scripts/tidy.sh turns these headers off.
+function(skein_use_precompiled target name)
+  if(NOT CMAKE_DISABLE_PRECOMPILE_HEADERS)
+    target_precompile_headers(${target} REUSE_FROM ${name})
+  endif()
 endfunction()
 
 skein_precompiled(skein_pch)

@@ -1,21 +1,25 @@
 #!/usr/bin/env bash
-# Lays out C++ sources as .clang-format says.
+# Formats the C++ files that have changed since release 0.4.0, as .clang-format says. The other files keep the layout of
+# the clang-format version that they were written with.
 #
-#   scripts/format.sh          all of them
-#   scripts/format.sh --check  changes nothing; fails, and shows where, if one is not laid out so
+#   scripts/format.sh          formats them
+#   scripts/format.sh --check  changes nothing, and fails if a file needs formatting
 set -euo pipefail
 cd "$(dirname "$0")/.."
+baseline=901008ad
 
 case ${1:-} in
   '') mode=(-i) ;;
   --check) mode=(--dry-run --Werror) ;;
   *) echo "usage: $0 [--check]" >&2; exit 2 ;;
 esac
-# The version of Debian 12: others lay out some lines differently.
-formatter=$(command -v clang-format-14 || command -v clang-format)
-if [[ $("$formatter" --version) != *"version 14."* ]]; then
-  echo "SKIPPED clang-format: the sources are formatted with version 14, which is not installed" >&2
+if ! git cat-file -e "$baseline^{commit}" 2>/dev/null; then
+  echo "SKIPPED clang-format: it needs the git history to find the changed files" >&2
   [ "${1:-}" = --check ]
   exit
 fi
-find src include tests \( -name '*.cc' -o -name '*.h' \) -print0 | xargs -0 -P "$(nproc)" -n 64 "$formatter" "${mode[@]}"
+files=({src,include,tests}/'*'.{cc,h})
+{
+  git diff -z --name-only --diff-filter=d "$baseline" -- "${files[@]}"
+  git ls-files -z --others --exclude-standard -- "${files[@]}"
+} | xargs -0 -r -P "$(nproc)" -n 64 clang-format-22 "${mode[@]}"

@@ -8,6 +8,6 @@ cd "$(dirname "$0")/.."
 # The cache limits every run to what has changed.
 [ "${1:-}" != --changed ] || shift
 # Only the compile commands are needed; nothing is built.
-cmake --preset release -B build/tidy -DCMAKE_CXX_COMPILER=clang++ -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON \
+cmake --preset release -B build/tidy -DCMAKE_CXX_COMPILER=clang++-22 -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON \
       -DSKEIN_TESTS=ON >/dev/null
 exec scripts/tidy.py build/tidy "$@"

@@ -1,6 +1,7 @@
 #include "rdb_encoder.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstring>
 
 #include <skein/base/checksums.h>
@@ -79,10 +80,10 @@ void Encoder::length(std::uint64_t value) {
     byte(static_cast<std::uint8_t>(value));
   } else if (value <= UINT32_MAX) {
     byte(kLength32);
-    little_endian(__builtin_bswap32(static_cast<std::uint32_t>(value)));
+    little_endian(std::byteswap(static_cast<std::uint32_t>(value)));
   } else {
     byte(kLength64);
-    little_endian(__builtin_bswap64(value));
+    little_endian(std::byteswap(value));
   }
 }
 

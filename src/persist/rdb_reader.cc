@@ -50,11 +50,11 @@ LengthCode read_length(std::string_view bytes, std::size_t at) {
   }
   if (first == kLength32) {
     if (left < 5) return {Found::kMore, 5};
-    return {Found::kWhole, 5, false, __builtin_bswap32(load_le<std::uint32_t>(bytes.data() + at + 1))};
+    return {Found::kWhole, 5, false, std::byteswap(load_le<std::uint32_t>(bytes.data() + at + 1))};
   }
   if (first == kLength64) {
     if (left < 9) return {Found::kMore, 9};
-    return {Found::kWhole, 9, false, __builtin_bswap64(load_le<std::uint64_t>(bytes.data() + at + 1))};
+    return {Found::kWhole, 9, false, std::byteswap(load_le<std::uint64_t>(bytes.data() + at + 1))};
   }
   return {Found::kDamaged};
 }

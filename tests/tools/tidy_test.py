@@ -22,7 +22,7 @@ class Tidy(unittest.TestCase):
         for baseline in ("8eb3cfa5", "413ed43c"):
             self.git("tag", baseline)
         sources = [self.root / name for name in ("src/old.cc", "src/new.cc", "tests/new_test.cc")]
-        commands = [{"directory": str(self.root), "file": str(path), "command": f"clang++ -c {path}"} for path in sources]
+        commands = [{"directory": str(self.root), "file": str(path), "command": f"clang++-22 -c {path}"} for path in sources]
         self.commit({"src/new.cc": "", "include/skein/new.h": "", "tests/new_test.cc": "",
                      "build/compile_commands.json": json.dumps(commands)})
 

@@ -57,27 +57,19 @@ struct DenialTexts {
   std::string_view channel;
 };
 
-// Provides pick(), which selects the value for the configured Redis version. It is a base class because clang
-// 14 cannot call Compat's own member templates in Compat's member initializers.
-class CompatChoice {
- public:
-  explicit constexpr CompatChoice(CompatVersion selected) : selected_(selected) {}
+class Compat {
+  using Text = std::string_view;
 
- protected:
+  // Selects the value for the configured Redis version.
   template <typename T = bool>
   [[nodiscard]] constexpr T pick(T in_70, T in_74) const {
     return selected_ == CompatVersion::kRedis70 ? in_70 : in_74;
   }
 
- private:
-  CompatVersion selected_;
-};
-
-class Compat : private CompatChoice {
-  using Text = std::string_view;
+  CompatVersion selected_;  // Must come first, because the other members are initialized from it.
 
  public:
-  explicit constexpr Compat(CompatVersion selected) : CompatChoice(selected) {}
+  explicit constexpr Compat(CompatVersion selected) : selected_(selected) {}
 
   // The Redis version reported by HELLO, INFO, LOLWUT and scripts. `version_number` has one byte each for the
   // major, minor and patch version.

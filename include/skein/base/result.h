@@ -1,13 +1,12 @@
-// Result<T>: a value, or why there is none.
+// Result<T>: a value, or the reason why there is none.
 //
-// For the failures of the world (files, addresses, other programs' bytes). Shaped like
-// std::expected, which this compiler does not have yet. Each layer an error crosses adds
-// its own context in front.
+// It reports failures outside the program (files, addresses, other programs' bytes). Each layer that an error
+// crosses adds its own context in front.
 #pragma once
 
+#include <expected>
 #include <string>
 #include <utility>
-#include <variant>
 
 #include <skein/base/assert.h>
 
@@ -28,36 +27,28 @@ class Error {
   std::string message_;
 };
 
-// This uses a union, because a std::variant for each T is slow to compile.
+// A std::expected that converts from an Error. Reading the wrong alternative fails an assertion in every
+// build, where std::expected would throw or have undefined behaviour.
 template <typename T>
-class [[nodiscard]] Result {
- public:
-  Result(T value) : value_(std::move(value)), ok_(true) {}
-  Result(Error error) : error_(std::move(error)), ok_(false) {}
-  Result(const Result& other) requires std::is_copy_constructible_v<T> { construct(other); }
-  Result(Result&& other) noexcept { construct(std::move(other)); }
-  Result& operator=(Result other) noexcept {
-    destroy();
-    construct(std::move(other));
-    return *this;
-  }
-  ~Result() { destroy(); }
+class [[nodiscard]] Result : private std::expected<T, Error> {
+  using Expected = std::expected<T, Error>;
 
-  [[nodiscard]] bool has_value() const { return ok_; }
-  explicit operator bool() const { return has_value(); }
+ public:
+  Result(T value) : Expected(std::in_place, std::move(value)) {}
+  Result(Error error) : Expected(std::unexpect, std::move(error)) {}
+
+  using Expected::has_value;
+  using Expected::operator bool;
 
   T& value() & {
     SKEIN_ASSERT(has_value());
-    return value_;
+    return Expected::operator*();
   }
   const T& value() const& {
     SKEIN_ASSERT(has_value());
-    return value_;
+    return Expected::operator*();
   }
-  T&& value() && {
-    SKEIN_ASSERT(has_value());
-    return std::move(value_);
-  }
+  T&& value() && { return std::move(value()); }
   T& operator*() & { return value(); }
   const T& operator*() const& { return value(); }
   T* operator->() { return &value(); }
@@ -65,44 +56,23 @@ class [[nodiscard]] Result {
 
   [[nodiscard]] const Error& error() const {
     SKEIN_ASSERT(!has_value());
-    return error_;
+    return Expected::error();
   }
-
- private:
-  template <typename Other>
-  void construct(Other&& other) {
-    ok_ = other.ok_;
-    if (ok_) {
-      ::new (static_cast<void*>(&value_)) T(std::forward<Other>(other).value_);
-    } else {
-      ::new (&error_) Error(std::forward<Other>(other).error_);
-    }
-  }
-  void destroy() { ok_ ? value_.~T() : error_.~Error(); }
-
-  union {
-    T value_;
-    Error error_;
-  };
-  bool ok_;
 };
 
 template <>
-class [[nodiscard]] Result<void> {
+class [[nodiscard]] Result<void> : private std::expected<void, Error> {
  public:
   Result() = default;
-  Result(Error error) : error_(std::move(error)), ok_(false) {}
+  Result(Error error) : expected(std::unexpect, std::move(error)) {}
 
-  [[nodiscard]] bool has_value() const { return ok_; }
-  explicit operator bool() const { return ok_; }
+  using expected::has_value;
+  using expected::operator bool;
+
   [[nodiscard]] const Error& error() const {
-    SKEIN_ASSERT(!ok_);
-    return error_;
+    SKEIN_ASSERT(!has_value());
+    return expected::error();
   }
-
- private:
-  Error error_{""};
-  bool ok_ = true;
 };
 
 }  // namespace skein

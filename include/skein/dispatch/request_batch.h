@@ -64,7 +64,7 @@ class RequestBatch {
     if (has_objects_ && items_.size() > 1) fetch_parts();
   }
   // Before request `i` runs.
-  [[gnu::always_inline]] void fetch_ahead(std::size_t i) const {
+  void fetch_ahead(std::size_t i) const {
     if (!has_long_values_ || i + kValuesAhead >= items_.size()) return;
     if (const Entry* entry = entry_of(items_[i + kValuesAhead]); entry != nullptr) entry->prefetch_value();
   }
@@ -94,9 +94,8 @@ class RequestBatch {
     return {{}, item.request.hash, item.request.slot};
   }
 
-  // Inline, or gcc 12 takes them for functions without effect and drops the calls. Each step's memory is on
-  // its way while the step is taken for the requests behind it.
-  [[gnu::always_inline]] void fetch_entries() const {
+  // Each step's memory is on its way while the step is taken for the requests behind it.
+  void fetch_entries() const {
     if (facts_.served_slots != nullptr) {
       for (const Item& item : items_) {
         if (item.request.hinted) db_of(item).prefetch_bucket(place_of(item));
@@ -107,7 +106,7 @@ class RequestBatch {
     }
   }
   // A large collection, and in it what each request looks for.
-  [[gnu::always_inline]] void fetch_parts() const {
+  void fetch_parts() const {
     std::array<const ValueObject*, kSize> objects;
     for (std::size_t i = 0; i < items_.size(); ++i) {
       const Entry* entry = entry_of(items_[i]);

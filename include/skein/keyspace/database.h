@@ -100,13 +100,9 @@ class Database {
 
   // Hints for a batch of requests: in cluster mode first prefetch_head for all; then
   // prefetch_bucket for all, then prefetch_entry for all.
-  [[gnu::always_inline]] void prefetch_head(const KeyRef& key) const {
-    __builtin_prefetch(&tables_[key.slot.value]);
-  }
-  [[gnu::always_inline]] void prefetch_bucket(const KeyRef& key) const {
-    table(key).prefetch_bucket(key.hash);
-  }
-  [[gnu::always_inline]] void prefetch_entry(const KeyRef& key) const { table(key).prefetch_entry(key.hash); }
+  void prefetch_head(const KeyRef& key) const { __builtin_prefetch(&tables_[key.slot.value]); }
+  void prefetch_bucket(const KeyRef& key) const { table(key).prefetch_bucket(key.hash); }
+  void prefetch_entry(const KeyRef& key) const { table(key).prefetch_entry(key.hash); }
 
   // The entry that probably is this key's, once the prefetch has brought it, or null: its value may be
   // fetched, too.

@@ -130,7 +130,7 @@ class Entry {
   [[nodiscard]] bool has_long_value() const {
     return units_ * 16 > 2 * kLine || storage() >= Storage::kExternal;
   }
-  [[gnu::always_inline]] void prefetch_value() const {
+  void prefetch_value() const {
     const char* from = reinterpret_cast<const char*>(this) + 2 * kLine;
     std::size_t size = std::size_t{units_} * 16;
     size = size > 2 * kLine ? size - 2 * kLine : 0;

@@ -72,7 +72,7 @@ class TableSet {
   }
 
   // A walk over many tables calls this for each of them, to prefetch the buckets of a later one.
-  [[gnu::always_inline]] void prefetch_ahead_of(std::size_t table) const {
+  void prefetch_ahead_of(std::size_t table) const {
     constexpr std::size_t kTablesAhead = 4;
     if (table + kTablesAhead < count_) tables_[table + kTablesAhead].prefetch_walk();
   }

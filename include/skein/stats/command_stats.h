@@ -5,6 +5,7 @@
 #pragma once
 
 #include <array>
+#include <bit>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -35,7 +36,7 @@ class LatencyHistogram {
  private:
   static std::size_t bucket_of(Ticks ticks) {
     if (ticks < (Ticks{1} << kStepBits)) return ticks;
-    const int top = 63 - __builtin_clzll(ticks);
+    const int top = std::bit_width(ticks) - 1;
     return (static_cast<std::size_t>(top - kStepBits + 1) << kStepBits) +
            ((ticks >> (top - kStepBits)) & ((1 << kStepBits) - 1));
   }

@@ -1,5 +1,6 @@
 #include <skein/keyspace/packed/legacy.h>
 
+#include <bit>
 #include <optional>
 
 #include "bytes.h"
@@ -57,7 +58,7 @@ std::optional<Element> read_value(LegacyReader& rest) {
     case 2: {
       const auto length = rest.take(4);
       if (!length) return std::nullopt;
-      return text_of(rest, __builtin_bswap32(load<std::uint32_t>(length->data())));
+      return text_of(rest, std::byteswap(load<std::uint32_t>(length->data())));
     }
     default: break;
   }

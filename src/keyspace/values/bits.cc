@@ -107,7 +107,7 @@ std::uint64_t read_bits(std::string_view bytes, std::uint64_t first, unsigned co
   const std::size_t begin = first / 8;
   const auto skipped = static_cast<unsigned>(first % 8);
   if (begin + 9 <= bytes.size()) [[likely]] {
-    std::uint64_t word = __builtin_bswap64(load(bytes.data() + begin)) << skipped;
+    std::uint64_t word = std::byteswap(load(bytes.data() + begin)) << skipped;
     if (skipped != 0) word |= static_cast<std::uint8_t>(bytes[begin + 8]) >> (8 - skipped);
     return word >> (64 - count);
   }

@@ -45,7 +45,7 @@ class MemberIndex {
     }
     return false;
   }
-  [[gnu::always_inline]] void prefetch(std::uint64_t hash) const {
+  void prefetch(std::uint64_t hash) const {
     if (heads_.size() != 0) __builtin_prefetch(&head(hash));
   }
 
@@ -92,8 +92,7 @@ class MemberIndex {
     const auto visit_at = [&](std::uint64_t index) {
       prefetch_members(heads_[index], leaf_at);
       each_in(heads_[index], [&](std::uint8_t tag, LeafId leaf, unsigned nth) {
-        visit(
-            leaf, tag, [this, index](std::uint64_t hash) { return index_of(hash) == index; }, nth);
+        visit(leaf, tag, [this, index](std::uint64_t hash) { return index_of(hash) == index; }, nth);
       });
     };
     const std::uint64_t next = next_scan_cursor(cursor, mask);

@@ -109,7 +109,6 @@ struct ScoreLeaf {
   // offsets, and then the first record and score with this tag.
   static constexpr int kPrefetchSteps = 3;
   void prefetch(std::uint8_t tag, int step) const {
-    asm volatile("");  // Without this, gcc 12 removes calls whose only effect is a prefetch.
     if (step == 0) {
       __builtin_prefetch(this);
     } else if (step == 1) {

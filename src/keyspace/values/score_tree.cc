@@ -1,6 +1,7 @@
 #include "score_tree.h"
 
 #include <algorithm>
+#include <bit>
 #include <initializer_list>
 
 #include <skein/base/assert.h>
@@ -61,7 +62,7 @@ void ScoreTree::destroy_below(ScoreNode* node) {
 ScoreTree::Key ScoreTree::key_of(double score, std::string_view member) {
   std::uint64_t prefix = 0;
   std::memcpy(&prefix, member.data(), std::min<std::size_t>(member.size(), sizeof prefix));
-  return {score, __builtin_bswap64(prefix), member};
+  return {score, std::byteswap(prefix), member};
 }
 
 const ScoreLeaf* ScoreTree::last_leaf(const ScoreNode& node, unsigned child) {
@@ -134,8 +135,8 @@ ScoreTree::Position ScoreTree::insert(double score, std::uint8_t tag, std::strin
   if (const Position last = append(score, tag, record, member)) return last;
   const Key key = key_of(score, member);
   Position position = descend(key);
-  while (!position.leaf->fits(record.size()) && position.leaf->capacity() < ScoreLeaf::kBytes)
-    [[unlikely]] position.leaf = enlarge_only_leaf();
+  while (!position.leaf->fits(record.size()) && position.leaf->capacity() < ScoreLeaf::kBytes) [[unlikely]]
+    position.leaf = enlarge_only_leaf();
   if (!position.leaf->fits(record.size())) [[unlikely]] {
     make_room(position);
     position = descend(key);

@@ -31,7 +31,7 @@ std::uint64_t radix_key(const ScoredMember& one, std::size_t depth) {
   std::uint64_t key = 0;
   if (const std::size_t at = (depth - 1) * sizeof key; at < one.member.size())
     std::memcpy(&key, one.member.data() + at, std::min(sizeof key, one.member.size() - at));
-  return __builtin_bswap64(key);
+  return std::byteswap(key);
 }
 
 // Sorts items that hold their key number `depth`. `spare` is scratch space for as many items.

@@ -148,7 +148,6 @@ bool SortedSet::fetch_part(std::span<const std::string_view> args, int step) con
     state_->index.prefetch(hash);
     return true;
   }
-  // Prefetch outside the callback, because gcc 12 optimizes away a search whose only effect is a prefetch.
   const ScoreLeaf* leaf = nullptr;
   state_->index.find(hash, [&](std::uint32_t id) { return leaf = state_->tree.leaf(id), true; });
   if (leaf == nullptr) return false;

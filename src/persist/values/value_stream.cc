@@ -1,4 +1,5 @@
 // Loads and saves streams and their consumer groups in RDB format.
+#include <bit>
 #include <cstring>
 
 #include <skein/keyspace/stream_entry.h>
@@ -15,12 +16,12 @@ constexpr std::uint64_t kUnknown = UINT64_MAX;  // The stored value for an unkno
 std::uint64_t big_endian(const char* bytes) {
   std::uint64_t number = 0;
   std::memcpy(&number, bytes, sizeof number);
-  return __builtin_bswap64(number);
+  return std::byteswap(number);
 }
 StreamId read_id(std::string_view bytes) { return {big_endian(bytes.data()), big_endian(bytes.data() + 8)}; }
 
 std::string id_bytes(StreamId id) {
-  const std::uint64_t words[] = {__builtin_bswap64(id.ms), __builtin_bswap64(id.seq)};
+  const std::uint64_t words[] = {std::byteswap(id.ms), std::byteswap(id.seq)};
   return {reinterpret_cast<const char*>(words), kIdBytes};
 }
 

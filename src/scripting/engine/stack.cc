@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <utility>
 
 #include <skein/base/text.h>
 
@@ -64,7 +65,7 @@ void raise_error_table(lua_State* state, std::string_view text) {
   if (lua_checkstack(state, kSlots) == 0) lua_pop(state, kSlots);
   push_error_table(state, text);
   lua_error(state);
-  __builtin_unreachable();
+  std::unreachable();
 }
 
 Text::~Text() {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <span>
 #include <string_view>
+#include <utility>
 
 #include <lua5.1/lua.hpp>
 
@@ -67,7 +68,7 @@ inline constexpr std::size_t kNumberBufferSize = 32;
 template <typename... Arguments>
 [[noreturn]] void raise(lua_State* state, const char* format, Arguments... arguments) {
   luaL_error(state, format, arguments...);
-  __builtin_unreachable();
+  std::unreachable();
 }
 // These functions push or raise a Redis error table, {err = "ERR <text>"}.
 void push_error_table(lua_State* state, std::string_view text);

@@ -1,5 +1,7 @@
 // What Redis since 7.4 and Valkey since 9.0 have added to files and payloads, put together by hand. Files of
 // the real servers are read by tests/integration/persistence/newer_files_test.py.
+#include <bit>
+
 #include <gmock/gmock.h>
 
 #include <skein/keyspace/hash_entry.h>
@@ -22,7 +24,7 @@ std::string module_id(std::string_view name) {
   constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
   std::uint64_t id = 0;
   for (const char c : name) id = (id << 6) | kAlphabet.find(c);
-  return "\x81" + little_endian(__builtin_bswap64((id << 10) | 3), 8);
+  return "\x81" + little_endian(std::byteswap((id << 10) | 3), 8);
 }
 // One item of each kind, and the end.
 const std::string kEveryItem = "\1\5\2\x40\x80\3four\4eight...\5"s + plain("text") + '\0';

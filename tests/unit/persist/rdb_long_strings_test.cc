@@ -1,4 +1,6 @@
 // Loads strings that are long enough to be decoded as they arrive.
+#include <bit>
+
 #include <skein/base/random.h>
 
 #include <liblzf/lzf.h>
@@ -22,7 +24,7 @@ class RdbLongStrings : public testing::Test {
   }
 
   static std::string length(std::uint64_t size) {
-    return std::string("\x81") + little_endian(__builtin_bswap64(size), 8);
+    return std::string("\x81") + little_endian(std::byteswap(size), 8);
   }
   static std::string compressed(const std::string& bytes, std::size_t size) {
     return std::string("\xc3") + length(bytes.size()) + length(size) + bytes;

@@ -108,12 +108,11 @@ class BucketTable {
     }
   }
 
-  // The first two memory accesses of a find, ahead of time. Always inline: a compiler that
-  // takes a function which only prefetches for one without effect drops the call (gcc 12 does).
-  [[gnu::always_inline]] void prefetch_bucket(std::uint64_t hash) const {
+  // The first two memory accesses of a find, ahead of time.
+  void prefetch_bucket(std::uint64_t hash) const {
     if (buckets_ != 0) __builtin_prefetch(bucket_at(index_of(hash)));
   }
-  [[gnu::always_inline]] void prefetch_entry(std::uint64_t hash) const {
+  void prefetch_entry(std::uint64_t hash) const {
     if (buckets_ == 0) return;
     const Bucket* bucket = bucket_at(index_of(hash));
     const unsigned hits = bucket->matches(tag_of(hash));
@@ -259,11 +258,11 @@ class BucketTable {
     }
   }
   // Prefetches the first buckets, which are all that a small table has.
-  [[gnu::always_inline]] void prefetch_walk() const {
+  void prefetch_walk() const {
     for (std::uint32_t i = 0; i < std::min(buckets_, kFirstBuckets); ++i)
       __builtin_prefetch(bucket_at(0) + i);
   }
-  [[gnu::always_inline]] void prefetch_group(std::uint32_t group) const {
+  void prefetch_group(std::uint32_t group) const {
     __builtin_prefetch(bucket_at(group));
     if (group + group_count() < buckets_) __builtin_prefetch(bucket_at(group + group_count()));
   }
@@ -346,14 +345,14 @@ class BucketTable {
   static constexpr std::uint32_t kFirstBuckets = 8;
 
   // For a walk in bucket order: prefetches a later bucket, and the overflow of one that has already arrived.
-  [[gnu::always_inline]] void prefetch_ahead_of(std::uint32_t index) const {
+  void prefetch_ahead_of(std::uint32_t index) const {
     if (buckets_ - index <= 4 * kAhead) return;
     __builtin_prefetch(bucket_at(index + 4 * kAhead));
     if (const Bucket* const soon = bucket_at(index + kAhead); soon->chained())
       __builtin_prefetch(soon->next());
   }
 
-  [[gnu::always_inline]] static void prefetch_entries(const Bucket* bucket) {
+  static void prefetch_entries(const Bucket* bucket) {
     for (unsigned used = bucket->in_use(); used != 0; used &= used - 1) {
       const auto* entry = reinterpret_cast<const char*>(untag(bucket->slot(std::countr_zero(used))));
       __builtin_prefetch(entry);
@@ -362,7 +361,7 @@ class BucketTable {
     if (bucket->chained()) __builtin_prefetch(bucket->next());
   }
   // What the split that adds bucket `fresh` will look at.
-  [[gnu::always_inline]] void prefetch_split(std::uint32_t fresh, std::size_t end) const {
+  void prefetch_split(std::uint32_t fresh, std::size_t end) const {
     if (fresh >= end) return;
     const std::uint32_t source = fresh - std::bit_floor(fresh);
     if (source < buckets_) prefetch_entries(bucket_at(source));

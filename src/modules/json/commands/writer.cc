@@ -96,7 +96,7 @@ void Writer::record(std::string_view command, Address address, std::initializer_
   const std::size_t start = effects_.open();
   effects_.add(Form::kPlainString, command);
   add(literal_path(address));
-  for (const std::size_t number : numbers) add(Digits(static_cast<std::int64_t>(number)));
+  for (const std::size_t number : numbers) add(std::to_string(number));
   for (const Value& value : values) add(printed(value).text());
   effects_.close_array(start);
   sends_document_ = effect_bytes_ > max_text_size(editor_.root());

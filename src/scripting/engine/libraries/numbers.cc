@@ -59,7 +59,7 @@ int to_hex(lua_State* state) {
 constexpr luaL_Reg kBitFunctions[] = {
     {"tobit", [](lua_State* state) { return push_bits(state, check_bits(state, 1)); }},
     {"bnot", [](lua_State* state) { return push_bits(state, ~check_bits(state, 1)); }},
-    {"bswap", [](lua_State* state) { return push_bits(state, __builtin_bswap32(check_bits(state, 1))); }},
+    {"bswap", [](lua_State* state) { return push_bits(state, std::byteswap(check_bits(state, 1))); }},
     {"band", join_bits<std::bit_and<>>},
     {"bor", join_bits<std::bit_or<>>},
     {"bxor", join_bits<std::bit_xor<>>},
