@@ -1,22 +1,24 @@
 // Listens to a cluster with one client of ioredis and publishes with another:
-// node ioredis_listener.js <host:port> <channel> <pattern> <shard channel>...
+// node ioredis_listener.js <protocol version> <host:port> <channel> <pattern> <shard channel>...
 // Prints what it hears, a line of JSON each: [kind, channel, moment]. A message is the moment it was sent at, in
 // seconds of the machine's monotonic clock. listening_clients_test.py runs it and lets it alone.
 const Redis = require('ioredis');
 
-const [address, channel, pattern, ...shardChannels] = process.argv.slice(2);
+const [protocol, address, channel, pattern, ...shardChannels] = process.argv.slice(2);
 const [host, port] = address.split(':');
 const tell = (...words) => console.log(JSON.stringify(words));
 const quiet = () => {};  // it tries again by itself
 
-// ioredis 5.11 drops a node's connection, and with it who hears of its errors, before all has been read. When the word
-// that a slot has moved still comes, it takes that for an error, which then nobody handles; with redis-server, too.
+// ioredis can drop a node's connection and its error listener before it has read everything. A late `sunsubscribe` for a
+// moved slot then raises an unhandled error, with redis-server too. This race was seen in 5.11, and 6.2 still has the error.
 process.on('uncaughtException', (error) => {
   if (!error.message.startsWith('Command queue state error')) throw error;
 });
 
 async function listen() {
-  const listener = new Redis.Cluster([{host, port: Number(port)}], {shardedSubscribers: true, slotsRefreshInterval: 500});
+  const listener = new Redis.Cluster([{host, port: Number(port)}], {
+    shardedSubscribers: true, slotsRefreshInterval: 500, redisOptions: {protocol: Number(protocol)},
+  });
   listener.on('error', quiet);
   listener.on('message', (from, moment) => tell('message', from, Number(moment)));
   listener.on('pmessage', (_, from, moment) => tell('pmessage', from, Number(moment)));

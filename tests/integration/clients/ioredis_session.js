@@ -1,4 +1,4 @@
-// A session of ioredis with a cluster: node ioredis_session.js <host:port> [password].
+// Uses a cluster with ioredis, in RESP2 and then in RESP3: node ioredis_session.js <host:port> [password].
 // With $TLS_FILES, "certificate key authority", it speaks TLS.
 // Prints "ok" at its end; client_libs_test.py runs it.
 const assert = require('assert');
@@ -10,9 +10,9 @@ const [host, port] = address.split(':');
 
 const [cert, key, ca] = (process.env.TLS_FILES || '').split(' ').filter(Boolean).map((path) => fs.readFileSync(path));
 
-async function session() {
+async function session(protocol) {
   const cluster = new Redis.Cluster([{host, port: Number(port)}], {
-    redisOptions: {password: password || undefined, tls: cert && {cert, key, ca}},
+    redisOptions: {protocol, password: password || undefined, tls: cert && {cert, key, ca}},
     slotsRefreshTimeout: 30000,
   });
   cluster.on('error', (error) => { throw error; });
@@ -40,4 +40,4 @@ async function session() {
   await cluster.quit();
 }
 
-session().then(() => console.log('ok'), (error) => { console.error(error); process.exit(1); });
+session(2).then(() => session(3)).then(() => console.log('ok'), (error) => { console.error(error); process.exit(1); });

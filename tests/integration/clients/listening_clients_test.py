@@ -192,10 +192,16 @@ class InACluster(ClientLibraryTest):
         self.assertIn("Moving slot ", self.cluster.cli("--cluster", *words))
         self.cluster.wait_agreed()
 
-    def test_ioredis_resubscribes_after_failover_and_reshard(self):
+    def test_ioredis_resubscribes_in_resp2(self):
+        self.check_ioredis_resubscribes_after_failover_and_reshard(protocol=2)
+
+    def test_ioredis_resubscribes_in_resp3(self):
+        self.check_ioredis_resubscribes_after_failover_and_reshard(protocol=3)
+
+    def check_ioredis_resubscribes_after_failover_and_reshard(self, protocol):
         """ioredis subscribes to channels of all three shards. Its node is killed, and then the new primary loses slots."""
         shard_channels = [f"{{{tag_of_slot(self.first_slot(primary))}}}" for primary in self.primaries()]
-        session = self.script("ioredis_listener.js", self.servers[0].address, "news", "new*", *shard_channels)
+        session = self.script("ioredis_listener.js", str(protocol), self.servers[0].address, "news", "new*", *shard_channels)
         expected = {("message", "news"), ("pmessage", "news"), *(("smessage", channel) for channel in shard_channels)}
 
         def wait_received(after):

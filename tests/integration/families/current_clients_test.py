@@ -22,7 +22,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Cluster, beyond_redis, wait_until  # noqa: E402
 from testbed.clusters import own_id  # noqa: E402
-from testbed.packages import conda_package, node_packages  # noqa: E402
+from testbed.packages import conda_package, node_package_version, node_packages  # noqa: E402
 from testbed.reference import TESTING_REDIS  # noqa: E402
 from testbed.replication import offset, replica_offset, wait_caught_up  # noqa: E402
 from testbed.shards import find_shards, healthy_roles  # noqa: E402
@@ -30,7 +30,7 @@ from testbed.slots import slot_of  # noqa: E402
 from testbed.waiting import patience  # noqa: E402
 
 FOLDER = pathlib.Path(__file__).resolve().parent
-REDIS_PY, NODE_REDIS, GLIDE = "7.4.0", "6.4.0", "2.5.3"
+REDIS_PY = "7.4.0"
 
 
 class ClientError(OSError):
@@ -285,12 +285,11 @@ class RedisPy(ClientTests, unittest.TestCase):
 
 
 def node_driver(name):
-    modules = node_packages((f"redis@{NODE_REDIS}", f"@valkey/valkey-glide@{GLIDE}"), f"node-redis-{NODE_REDIS}-glide-{GLIDE}")
-    return Driver(["node", FOLDER / "node_driver.js", name], {"NODE_PATH": str(modules)})
+    return Driver(["node", FOLDER / "node_driver.js", name], {"NODE_PATH": str(node_packages())})
 
 
 class NodeRedis(ClientTests, unittest.TestCase):
-    version = NODE_REDIS
+    version = node_package_version("redis")
 
     def start_driver(self):
         return node_driver("node-redis")
@@ -299,7 +298,7 @@ class NodeRedis(ClientTests, unittest.TestCase):
 class ValkeyGlide(ClientTests, unittest.TestCase):
     """Uses GLIDE's Node.js binding. The cluster logic is in a core that all its bindings share."""
 
-    version = GLIDE
+    version = node_package_version("@valkey/valkey-glide")
     # GLIDE keeps the entries from a killed primary until their keys change again. It does so with Redis and Valkey too.
     clears_cache_on_disconnect = False
 

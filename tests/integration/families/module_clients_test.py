@@ -8,7 +8,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from families.current_clients_test import FOLDER, NODE_REDIS, Driver  # noqa: E402
+from families.current_clients_test import FOLDER, Driver  # noqa: E402
 from testbed import wait_until  # noqa: E402
 from testbed.migration import MigrationTest  # noqa: E402
 from testbed.modules import BOTH, ModuleTest  # noqa: E402
@@ -34,7 +34,7 @@ class RedisPy(ModuleTest):
 
 class NodeClients(MigrationTest):
     def test_documents_survive_a_manual_failover_and_a_crash(self):
-        packages = node_packages([f"redis@{NODE_REDIS}", "redis-om@0.4.7"], "node-modules")
+        packages = node_packages()
         self.start(builtin_modules=BOTH, sync_replication="yes", cluster_failback="no")
         client = Driver(["node", FOLDER / "module_clients.js"], {"NODE_PATH": str(packages)})
         self.addCleanup(client.stop)

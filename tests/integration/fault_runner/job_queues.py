@@ -27,7 +27,7 @@ READ_VALUE = {b"list": ("LRANGE", 0, -1), b"zset": ("ZRANGE", 0, -1), b"hash": (
 def install_packages() -> pathlib.Path:
     """Returns the directory of the Node.js modules."""
     debian_packages("ruby-sidekiq", "python3-celery")
-    return pathlib.Path(node_packages(("bullmq@5",), "node-bullmq"))
+    return pathlib.Path(node_packages())
 
 
 def job_numbers(text: bytes) -> list[int]:

@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """Unchanged Sentinel clients and HAProxy follow the primary of a replica group.
 
-With SKEIN_CURRENT_CLIENTS=1, it installs and uses newer versions of redis-py, ioredis and node-redis.
+ioredis and node-redis each run in their current and their previous major version. With SKEIN_CURRENT_CLIENTS=1, the test
+installs and uses a newer redis-py than Debian's.
 """
 
 import contextlib
@@ -26,7 +27,7 @@ from testbed.sync import configure, pause  # noqa: E402
 from testbed.waiting import patience  # noqa: E402
 
 CLIENTS = {"redis-py": [sys.executable, "redis_py.py"], "redis-rb": ["ruby", "redis_rb.rb"],
-           "ioredis": ["node", "node_clients.js", "ioredis"], "node-redis": ["node", "node_clients.js", "node-redis"]}
+           **{package: ["node", "node_clients.js", package] for package in ("ioredis", "ioredis-5", "redis", "redis-5")}}
 PASSWORD = "only-for-data"
 
 
@@ -35,8 +36,7 @@ class Clients(unittest.TestCase):
         debian_packages("ruby-redis")
         libraries = {"NODE_PATH": str(node_packages())}
         if os.environ.get("SKEIN_CURRENT_CLIENTS"):
-            libraries = {"NODE_PATH": str(node_packages(("ioredis@6.2", "redis@6.4"), "node-current")),
-                         "PYTHONPATH": str(conda_package("redis-py", "7.4.0"))}
+            libraries["PYTHONPATH"] = str(conda_package("redis-py", "7.4.0"))
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="skein-clients-")))
         self.group = self.enterContext(Group(password=PASSWORD))
         # The first address is the primary's, so that the clients lose their discovery node with it.

@@ -30,10 +30,6 @@ ESLINT_CONFIG = ("module.exports = [require('@eslint/js').configs.recommended, {
                  " rules: {'no-restricted-properties': ['error', {property: 'innerHTML'}, {property: 'insertAdjacentHTML'}]}}];")
 
 
-def tools():
-    return node_packages(("playwright-core@1", "axe-core@4", "eslint@9", "@eslint/js@9", "globals@15", "typescript@5"), "browser")
-
-
 def made_up_status(shards, hosts):
     """Returns the status of a healthy cluster in which each primary has one replica, on the next host."""
     def node(number):
@@ -58,7 +54,7 @@ class InBrowser(MigrationTest):
         debian_packages("chromium", "fonts-dejavu-core")
         cls.browser = cls.enterClassContext(subprocess.Popen(
             ["node", pathlib.Path(__file__).with_name("browser.js"), shutil.which("chromium")], text=True, stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE, env=os.environ | {"NODE_PATH": str(tools())}))
+            stdout=subprocess.PIPE, env=os.environ | {"NODE_PATH": str(node_packages())}))
         cls.addClassCleanup(cls.browser.communicate)
 
     def call(self, *words):
@@ -307,7 +303,7 @@ class Requests(unittest.TestCase):
 
 class Script(unittest.TestCase):
     def test_it_passes_the_linter_and_the_type_checker(self):
-        modules = tools()
+        modules = node_packages()
         (modules.parent / "eslint.config.cjs").write_text(ESLINT_CONFIG)
         scripts = sorted(path.name for path in SOURCES.glob("*.js"))
         for command in (["eslint", "--config", modules.parent / "eslint.config.cjs", "--max-warnings", "0"],

@@ -23,10 +23,6 @@ from testbed.packages import node_packages  # noqa: E402
 from testbed.waiting import patience  # noqa: E402
 
 PROGRAMS = pathlib.Path(__file__).resolve().parent / "node"
-# Major versions that run on Debian 12's node 18.
-PACKAGES = ("@fastify/rate-limit@9", "bee-queue@1", "bull@4", "bullmq@5", "express@5", "express-rate-limit@8", "fastify@4",
-            "ioredis@5", "node-resque@9", "rate-limit-redis@4", "rate-limiter-flexible@11", "redis@5", "redis-semaphore@5",
-            "redlock@4", "rsmq@0.12")
 
 # python3-redis writes every MOVED it follows to the log as if it were an error.
 logging.disable(logging.CRITICAL)
@@ -69,7 +65,7 @@ class ScriptsTest(unittest.TestCase):
 
     def node(self, name, in_pause=None):
         """Runs a Node.js program to completion. Calls `in_pause` when the program prints a line and waits for input."""
-        environment = os.environ | {"NODE_PATH": str(node_packages(PACKAGES, "node-scripts"))}
+        environment = os.environ | {"NODE_PATH": str(node_packages())}
         with subprocess.Popen(["node", PROGRAMS / f"{name}.js", self.servers[0].address, self.kind], env=environment, text=True,
                               stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:
             try:

@@ -2,6 +2,8 @@
 
 import contextlib
 import fcntl
+import hashlib
+import json
 import os
 import re
 import shutil
@@ -11,6 +13,7 @@ import unittest
 from .servers import REPOSITORY
 
 BUILD = REPOSITORY / "build"
+NPM_PROJECT = REPOSITORY / "tests" / "integration"
 # Debian's way to keep a package from starting its service; see scripts/install-deps.sh.
 POLICY = "/usr/sbin/policy-rc.d"
 APT_HAS_NO_NETWORK = r"Temporary failure resolving|Could not resolve|Could not connect|Unable to connect"
@@ -35,22 +38,33 @@ def _install(words, no_network, timeout):
     raise AssertionError(done.stdout)
 
 
-def node_packages(packages=("ioredis@5", "redis@5"), folder_name="node"):
-    """Installs the packages and returns the directory for NODE_PATH. Skips the test if npm has no network.
+def node_packages():
+    """Installs the packages of package-lock.json into build/node, and returns the directory for NODE_PATH.
 
-    Each list needs a folder of its own under build/, because npm removes what it was not asked for.
+    Skips the test if npm has no network. To update a package, run this in tests/integration:
+
+        npm install --package-lock-only --omit-lockfile-registry-resolved --save-exact <name>@latest
     """
-    folder = BUILD / folder_name
+    folder = BUILD / "node"
     with _locked(folder):
+        files = {name: (NPM_PROJECT / name).read_bytes() for name in ("package.json", "package-lock.json")}
+        digest = hashlib.sha256(b"".join(files.values())).hexdigest()
         # An interrupted installation leaves incomplete packages, so only this file shows that it has finished.
         installed = folder / "node_modules" / ".installed"
-        if not installed.exists() or installed.read_text() != " ".join(packages):
+        if not installed.exists() or installed.read_text() != digest:
             shutil.rmtree(installed.parent, ignore_errors=True)
-            _install(["npm", "install", "--prefix", str(folder), "--no-audit", "--no-fund", "--no-save", "--ignore-scripts",
-                      "--fetch-retries=1", "--fetch-retry-mintimeout=1000", *packages],
+            for name, content in files.items():
+                (folder / name).write_bytes(content)
+            _install(["npm", "ci", "--prefix", str(folder), "--ignore-scripts", "--no-audit", "--no-fund",
+                      "--fetch-retries=1", "--fetch-retry-mintimeout=1000"],
                      r"ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ECONNRESET|ENETUNREACH|ETIMEDOUT", 480)
-            installed.write_text(" ".join(packages))
+            installed.write_text(digest)
     return folder / "node_modules"
+
+
+def node_package_version(name):
+    """Returns the exact version that package.json requires."""
+    return json.loads((NPM_PROJECT / "package.json").read_text())["dependencies"][name]
 
 
 def _is_installed(package):

@@ -1,4 +1,5 @@
 // Increments a key through ioredis or node-redis, with the settings that the guide recommends.
+// The argument is the library's name in package.json, and also the key.
 const { setTimeout: sleep } = require('timers/promises');
 
 const library = process.argv[2];
@@ -7,15 +8,15 @@ const password = process.env.PASSWORD;
 const report = (error) => console.error(String(error));
 
 function connect() {
-  if (library === 'ioredis') {
-    const Redis = require('ioredis');
+  if (library.startsWith('ioredis')) {
+    const Redis = require(library);
     return new Redis({
       name: 'mymaster', sentinels, password,
       sentinelCommandTimeout: 500, connectTimeout: 1000, socketTimeout: 2000,
     }).on('error', report);
   }
   const options = { pingInterval: 500, socket: { connectTimeout: 1000, socketTimeout: 2000 } };
-  return require('redis').createSentinel({
+  return require(library).createSentinel({
     name: 'mymaster', sentinelRootNodes: sentinels,
     sentinelClientOptions: options, nodeClientOptions: { ...options, password },
   }).on('error', report).connect();
