@@ -1,22 +1,28 @@
 #!/usr/bin/env bash
 # Makes sure that Skein's dependencies are present. Anything that is already installed in a sufficient version is used.
 # With apt and root or sudo, the script installs the rest, and neither starts nor enables Redis. Otherwise it lists
-# everything that is missing or too old, and fails.
+# everything that is missing or too old, and fails. It checks the toolchain first, but never installs it.
 #
 #   scripts/install-deps.sh build         to build the server, plus redis-cli
 #   scripts/install-deps.sh package       the same, and to make Debian packages
 #   scripts/install-deps.sh test          to build and to run the quick scripts/test.sh
 #   scripts/install-deps.sh [all]         for all tests and linters
-#   scripts/install-deps.sh --list LEVEL  only prints the level's Debian packages and minimum versions
+#   scripts/install-deps.sh --list LEVEL  only prints the level's tools, Debian packages and minimum versions
 set -euo pipefail
-root=$(cd "$(dirname "$0")/.." && pwd)
+
+# Columns: level, tool, minimum version, and the command that prints its version. Debian 12's are too old.
+toolchain="
+build    GCC      16   ${CXX:-c++} -dumpversion
+build    CMake    4.4  cmake --version
+all      Node.js  26   node --version
+all      npm      -    npm --version
+"
 
 # Columns: level, Debian package, minimum version, and the probe_ function (with arguments) that finds a copy which
 # dpkg does not know. Most minimums are Debian 12's versions, the oldest that Skein is tested with.
 dependencies='
-build    g++                 12     compiler
+build    binutils            -      command ar
 build    libc6-dev           2.34   glibc
-build    cmake               3.25   version cmake
 build    ninja-build         1.10   version ninja
 build    libasio-dev         1.20   library asio asio/version.hpp
 build    libboost-dev        1.74   library boost boost/beast/version.hpp
@@ -34,7 +40,6 @@ build    libxxhash-dev       0.8    library libxxhash xxhash.h
 build    nlohmann-json3-dev  3.11   library nlohmann_json nlohmann/json_fwd.hpp
 build    liblua5.1-0-dev     5.1.5  lua
 build    redis-tools         -      command redis-cli
-package  build-essential     -      none
 package  debhelper           13     none
 test     libgtest-dev        1.12   library gtest gtest/gtest.h
 test     libgmock-dev        1.12   library gmock gmock/gmock.h
@@ -47,10 +52,10 @@ test     procps              -      command pgrep
 test     iproute2            -      command ip
 test     util-linux          -      command unshare
 all      ccache              -      command ccache
-all      clang               14     version clang++
-all      clang-format        14     version clang-format
+all      clang-22            22     version clang++-22
+all      clang-format-22     22     version clang-format-22
 all      clang-tidy-22       22     version clang-tidy-22
-all      libclang-rt-dev     -      none
+all      libclang-rt-22-dev  -      none
 all      libbenchmark-dev    1.7    library benchmark benchmark/benchmark.h
 all      e2fsprogs           -      command mkfs.ext4
 all      git                 -      command git
@@ -62,8 +67,6 @@ all      shellcheck          -      command shellcheck
 all      python3-yaml        -      python yaml
 all      tcl                 -      command tclsh
 all      tcl-tls             -      none
-all      nodejs              -      command node
-all      npm                 -      command npm
 '
 redis_services=(redis-server redis-sentinel)
 read -ra compiler <<<"${CXX:-c++}"
@@ -72,11 +75,10 @@ read -ra compiler <<<"${CXX:-c++}"
 probe_none() { false; }
 probe_command() { command -v "$1" >/dev/null; }
 probe_version() { "$1" --version; }
-probe_compiler() { "${compiler[@]}" -dumpversion; }
-probe_glibc() { getconf GNU_LIBC_VERSION && { ! probe_command "${compiler[0]}" || has_header execinfo.h; }; }
+probe_glibc() { getconf GNU_LIBC_VERSION && has_header execinfo.h; }
 probe_python() { /usr/bin/python3 -c "import $1; print($1.__version__)"; }
 
-has_header() { "${compiler[@]}" -std=c++20 -E -x c++ -include "$1" /dev/null >/dev/null; }
+has_header() { "${compiler[@]}" -std=c++23 -E -x c++ -include "$1" /dev/null >/dev/null; }
 
 # Arguments: the pkg-config name, then headers to try if pkg-config does not know the library.
 probe_library() {
@@ -129,6 +131,24 @@ print_requirement() {
   [ "${minimum[$1]}" != - ] || wanted="any version"
   printf '  %-20s %-15s %s\n' "$1" "$wanted" "${problem[$1]:-}"
 }
+
+require_toolchain() {
+  local tool version
+  local -a call unusable=()
+  for tool in "${tools[@]}"; do
+    read -ra call <<<"${version_command[$tool]}"
+    version=$(version_in "$("${call[@]}" 2>/dev/null)") && is_recent "$tool" "$version" && continue
+    unusable+=("$tool")
+    problem[$tool]="not found"
+    [ -z "$version" ] || problem[$tool]="found $version"
+  done
+  [ ${#unusable[@]} != 0 ] || return 0
+  echo "These tools are missing or too old, so nothing was installed:"
+  for tool in "${unusable[@]}"; do print_requirement "$tool"; done
+  echo "Put them on the PATH, or name the compiler in CXX. docs/internals/building.md explains how to get them."
+  echo "To run Skein without building it, use the release tarball (see docs/guide/install.md)."
+  exit 1
+} >&2
 
 # Argument: the reason why this script does not install what is missing.
 fail_with_list() {
@@ -213,33 +233,33 @@ install_missing() {
   run_apt install --no-install-recommends --no-remove "${missing[@]}"
 }
 
-# Only client_libs_test needs this client, so a failure to fetch it is not an error here.
-install_ioredis() {
-  local prefix=$root/build/node
-  [ ! -d "$prefix/node_modules/ioredis" ] || return 0
-  mkdir -p "$prefix"
-  npm install --prefix "$prefix" --silent --no-audit --no-fund --no-save ioredis@5 >/dev/null 2>&1 ||
-    echo "note: ioredis could not be fetched; client_libs_test needs it" >&2
-}
-
 list_only=false
 if [ "${1:-}" = --list ]; then list_only=true; shift; fi
 level=${*:-all}
 [[ $level =~ ^(build|package|test|all)$ ]] || { echo "usage: $0 [--list] [build|package|test|all]" >&2; exit 2; }
 
+is_needed() { [[ -n $1 && ($1 == build || $1 == "$level" || $level == all) ]]; }
+
+tools=()
 packages=()
-declare -A minimum probe problem
+declare -A minimum version_command probe problem
+while read -r needed_for tool version method; do
+  is_needed "$needed_for" || continue
+  tools+=("$tool")
+  minimum[$tool]=$version
+  version_command[$tool]=$method
+done <<<"$toolchain"
 while read -r needed_for package version method; do
-  [[ -n $package && ($needed_for == build || $needed_for == "$level" || $level == all) ]] || continue
+  is_needed "$needed_for" || continue
   packages+=("$package")
   minimum[$package]=$version
   probe[$package]=$method
 done <<<"$dependencies"
 
 if $list_only; then
-  for package in "${packages[@]}"; do print_requirement "$package"; done
+  for name in "${tools[@]}" "${packages[@]}"; do print_requirement "$name"; done
 else
+  require_toolchain
   find_missing
   [ ${#missing[@]} = 0 ] || install_missing
-  [ "$level" != all ] || install_ioredis
 fi

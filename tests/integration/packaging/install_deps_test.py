@@ -24,10 +24,14 @@ DEBIAN = {
     "sudo": 'echo "$*" >>sudo.log; case $* in *apt-get*) exec "$@" ;; esac',
 }
 
+TOOLS = {"GCC", "CMake", "Node.js", "npm"}
+# This compiler finds no header.
+TOOLCHAIN = {"c++": '[ "$1" = -dumpversion ] && echo 16.2.0', "cmake": "echo cmake version 4.4.0"}
+
 OTHER_SYSTEM = {
-    "c++": '[ "$1" = -dumpversion ] && echo 14 || case $* in *execinfo.h* | *" lzf.h"*) ;; *) exit 1 ;; esac',
+    "c++": '[ "$1" = -dumpversion ] && echo 16 || case $* in *execinfo.h* | *" lzf.h"*) ;; *) exit 1 ;; esac',
+    "ar": "",
     "getconf": "echo glibc 2.40",
-    "cmake": "echo cmake version 3.30.1",
     "ninja": "echo 1.12.1",
     "redis-cli": "",
     "pkg-config": '[ "$2" != liblzf ] && echo 99.0',
@@ -35,7 +39,7 @@ OTHER_SYSTEM = {
 
 
 def packages_of(level: str) -> set[str]:
-    return {line.split()[0] for line in subprocess.check_output([str(SCRIPT), "--list", level], text=True).splitlines()}
+    return {line.split()[0] for line in subprocess.check_output([str(SCRIPT), "--list", level], text=True).splitlines()} - TOOLS
 
 
 def listed_in(output: str) -> set[str]:
@@ -47,8 +51,8 @@ class InstallDeps(unittest.TestCase):
         self.system = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.write("sudo.log", "")
         (self.system / "installed").mkdir()
-        self.mock({"id": "echo 1000"})
-        for tool in ("bash", "dirname", "env", "grep", "sort", "tail"):
+        self.mock({"id": "echo 1000"} | TOOLCHAIN)
+        for tool in ("bash", "env", "grep", "sort", "tail"):
             (self.system / "bin" / tool).symlink_to(str(shutil.which(tool)))
 
     def write(self, name: str, text: str) -> pathlib.Path:
@@ -63,7 +67,7 @@ class InstallDeps(unittest.TestCase):
 
     def debian_without(self, *absent: str) -> None:
         self.mock(DEBIAN)
-        for package in packages_of("test") - set(absent):
+        for package in packages_of("all") - set(absent):
             self.write(f"installed/{package}", "1:99.0-1")
 
     def run_script(self, level: str, status: int, **environment: str) -> str:
@@ -79,8 +83,40 @@ class InstallDeps(unittest.TestCase):
     def test_levels(self) -> None:
         build, package, test, everything = map(packages_of, ("build", "package", "test", "all"))
         self.assertTrue(build < package < everything and build < test < everything)
-        self.assertLessEqual({"clang", "npm", "lintian", "ccache", "libbenchmark-dev", "mypy"}, everything - test)
+        self.assertLessEqual({"clang-22", "clang-format-22", "lintian", "ccache", "libbenchmark-dev", "mypy"}, everything - test)
+        self.assertIn("binutils", build)
+        self.assertFalse({"g++", "build-essential", "cmake", "nodejs", "clang"} & everything)
         self.assertIn("usage:", self.run_script("tests", 2))
+
+    def test_an_old_toolchain_stops_everything(self) -> None:
+        self.debian_without("libfmt-dev")
+        self.mock({"c++": "echo 12", "cmake": "echo cmake version 3.25.1"})
+        output = self.run_script("build", 1)
+        self.assertEqual(listed_in(output), {"GCC", "CMake"})
+        self.assertRegex(output, "GCC +16 or later +found 12")
+        self.assertRegex(output, "CMake +4.4 or later +found 3.25.1")
+        self.assertIn("release tarball", output)
+        self.assertEqual(self.run_as_root(".+"), [])
+
+    def test_a_missing_toolchain_is_not_installed(self) -> None:
+        self.debian_without()
+        for name in TOOLCHAIN:
+            (self.system / "bin" / name).unlink()
+        self.assertEqual(listed_in(self.run_script("all", 1)), TOOLS)
+        self.assertEqual(self.run_as_root(".+"), [])
+
+    def test_cxx_names_the_compiler(self) -> None:
+        self.debian_without()
+        self.mock({"c++": "echo 12", "g++-16": "echo 16"})
+        self.assertEqual(self.run_script("build", 0, CXX="g++-16 -m64"), "")
+
+    def test_only_the_full_suite_needs_node(self) -> None:
+        self.debian_without()
+        self.mock({"node": "echo v18.19.0", "npm": "echo 9.2.0"})
+        self.run_script("test", 0)
+        self.assertRegex(self.run_script("all", 1), "Node.js +26 or later +found 18.19.0")
+        self.mock({"node": "echo v26.0.0"})
+        self.assertEqual(self.run_script("all", 0), "")
 
     def test_complete_system_needs_no_root(self) -> None:
         self.debian_without()
@@ -88,9 +124,9 @@ class InstallDeps(unittest.TestCase):
         self.assertEqual(self.run_as_root(".+"), [])
 
     def test_installs_what_is_missing_and_disables_new_services(self) -> None:
-        self.debian_without("cmake", "redis-server", "redis-sentinel")
+        self.debian_without("binutils", "redis-server", "redis-sentinel")
         self.run_script("test", 0)
-        self.assertEqual(self.run_as_root("--no-remove (.*)"), ["cmake redis-server redis-sentinel"])
+        self.assertEqual(self.run_as_root("--no-remove (.*)"), ["binutils redis-server redis-sentinel"])
         self.assertEqual(self.run_as_root("update-rc.d (.*) disable"), ["redis-server", "redis-sentinel"])
 
     def test_existing_redis_stays_enabled(self) -> None:
@@ -109,29 +145,29 @@ class InstallDeps(unittest.TestCase):
         self.assertEqual(self.run_as_root("update-rc.d (.*) disable"), ["redis-server"])
 
     def test_old_distribution_installs_nothing(self) -> None:
-        self.debian_without("libasio-dev", "libcli11-dev", "ninja-build")
-        self.write("installed/cmake", "3.9.1-1ubuntu1")
-        for package, version in (("cmake", "3.22.1-1ubuntu1"), ("libasio-dev", "2:1.18.1-1"), ("libcli11-dev", "(none)")):
+        self.debian_without("libasio-dev", "libcli11-dev", "binutils")
+        self.write("installed/ninja-build", "1.8.2-1ubuntu1")
+        for package, version in (("ninja-build", "1.9.0-1ubuntu1"), ("libasio-dev", "2:1.18.1-1"), ("libcli11-dev", "(none)")):
             self.write(f"offered/{package}", version)
         output = self.run_script("build", 1)
-        self.assertEqual(listed_in(output), {"cmake", "libasio-dev", "libcli11-dev", "ninja-build"})
-        self.assertRegex(output, r"cmake +[\d.]+ or later +found 3.9.1; apt offers 3.22.1")
+        self.assertEqual(listed_in(output), {"binutils", "libasio-dev", "libcli11-dev", "ninja-build"})
+        self.assertRegex(output, r"ninja-build +[\d.]+ or later +found 1.8.2; apt offers 1.9.0")
         self.assertRegex(output, "libasio-dev .* apt offers 1.18.1")
         self.assertRegex(output, "libcli11-dev .* apt offers no version")
         self.assertEqual(self.run_as_root("install"), [])
 
     def test_newer_program_on_path_replaces_an_old_package(self) -> None:
         self.debian_without()
-        self.write("installed/cmake", "3.22.1-1")
-        self.mock({"cmake": OTHER_SYSTEM["cmake"]})
+        self.write("installed/ninja-build", "1.8.2-1")
+        self.mock({"ninja": OTHER_SYSTEM["ninja"]})
         self.assertEqual(self.run_script("build", 0), "")
 
     def test_without_sudo_prints_the_install_command(self) -> None:
-        self.debian_without("cmake", "libfmt-dev")
+        self.debian_without("binutils", "libfmt-dev")
         (self.system / "bin/sudo").unlink()
-        self.assertIn("needs root or sudo: apt-get install cmake libfmt-dev", self.run_script("build", 1))
+        self.assertIn("needs root or sudo: apt-get install binutils libfmt-dev", self.run_script("build", 1))
 
-    def test_empty_system_gets_the_whole_list(self) -> None:
+    def test_a_system_with_only_the_toolchain_gets_the_whole_list(self) -> None:
         output = self.run_script("build", 1)
         self.assertEqual(listed_in(output), packages_of("build"))
         self.assertIn("docker build", output)
