@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Cross-builds the release's server for ARM64 into build/arm64, and tests it under qemu-user. The tools live in a Debian 12
-# chroot, so the script needs root. qemu-user does not reproduce ARM's weak memory ordering, io_uring or seccomp.
+# chroot, so the script needs root, and micromamba to install the toolchain there. qemu-user does not reproduce ARM's weak
+# memory ordering, io_uring or seccomp.
 #
 #   scripts/test-arm64.sh                    runs the next four steps
 #   scripts/test-arm64.sh prepare            creates or updates the chroot, and configures the build
@@ -8,8 +9,8 @@
 #   scripts/test-arm64.sh test [NAME...]     runs those test programs and "cluster", a failover of real servers
 #   scripts/test-arm64.sh release            writes the release files to build/dist-arm64, and tests the tarball
 #   scripts/test-arm64.sh exec COMMAND...    runs a command in the chroot
-#   scripts/test-arm64.sh kernels            tests only the NEON kernels, without root or a chroot. It needs the packages
-#                                            g++-aarch64-linux-gnu, qemu-user and googletest
+#   scripts/test-arm64.sh kernels            tests only the NEON kernels, without root or a chroot. It needs GCC 16 as
+#                                            aarch64-linux-gnu-g++, libc6-dev:arm64, qemu-user and googletest
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd -P)
 cd "$root"
@@ -32,16 +33,16 @@ in_chroot() {
     mount --rbind /dev "$1/dev"
     mount --bind "$PWD" "$1$PWD"
     mount --bind "$PWD/build" "$1$PWD/build"
-    chroot "$@" || exit' - "$system" env --ignore-environment --chdir="$root" HOME=/root PATH=/usr/sbin:/usr/bin \
+    chroot "$@" || exit' - "$system" env --ignore-environment --chdir="$root" HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin \
     DEBIAN_FRONTEND=noninteractive "$@"
 }
 
 install_packages() {
   local package
-  local -a packages=(g++-aarch64-linux-gnu qemu-user git)
+  local -a packages=(binutils-aarch64-linux-gnu ca-certificates qemu-user git)
   while read -r package _; do
     case $package in
-      g++ | redis-server | redis-sentinel) ;;
+      GCC | CMake | redis-server | redis-sentinel) ;;
       libasio-dev | libcli11-dev) packages+=("$package") ;;  # Header-only, and the same for all architectures.
       lib*-dev) packages+=("$package:arm64") ;;
       *) packages+=("$package") ;;
@@ -60,10 +61,15 @@ install_packages() {
 }
 
 step_prepare() {
+  command -v micromamba >/dev/null || { echo "$0 needs micromamba on the PATH." >&2; exit 1; }
   mkdir -p "$build"
   [ -d "$system" ] || TMPDIR=$build PYTHONPATH=tests/integration /usr/bin/python3 -B -c \
     'import sys; from testbed.debian import Root; Root("bookworm").path.rename(sys.argv[1])' "$system"
   install_packages
+  if [ ! -x "$system/usr/local/bin/aarch64-linux-gnu-g++" ]; then
+    cp "$(command -v micromamba)" "$system/usr/local/bin"
+    in_chroot scripts/install-toolchain.sh arm64
+  fi
   in_chroot DEB_HOST_ARCH=arm64 scripts/configure-hardened.sh "$build" -DSKEIN_PORTABLE=ON -DSKEIN_WERROR=ON -DSKEIN_TESTS=ON \
     -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR=aarch64 -DCMAKE_C_COMPILER=aarch64-linux-gnu-gcc \
     -DCMAKE_CXX_COMPILER=aarch64-linux-gnu-g++ -DCMAKE_CROSSCOMPILING_EMULATOR=qemu-aarch64
@@ -113,12 +119,12 @@ step_release() {
 
 step_kernels() {
   local gtest=/usr/src/googletest/googletest
-  local -a compile=(aarch64-linux-gnu-g++ -std=c++20 -Iinclude)
+  local -a compile=(aarch64-linux-gnu-g++ -std=c++23 -Iinclude)
   mkdir -p "$build"
   "${compile[@]}" -O2 -Wall -Wextra -Wshadow -Werror -c src/keyspace/values/vector_kernels.cc -o "$build/kernels.o"
-  "${compile[@]}" -I$gtest -I$gtest/include $gtest/src/gtest{-all,_main}.cc \
+  "${compile[@]}" -static -I$gtest -I$gtest/include $gtest/src/gtest{-all,_main}.cc \
     tests/unit/keyspace/values/vector_kernels_test.cc "$build/kernels.o" -o "$build/kernels_test"
-  qemu-aarch64 -L /usr/aarch64-linux-gnu "$build/kernels_test"
+  qemu-aarch64 "$build/kernels_test"
 }
 
 [ "${1:-}" = kernels ] || [ "$(id -u)" = 0 ] || { echo "$0 needs root, because it works in a chroot." >&2; exit 1; }

@@ -32,14 +32,22 @@ jobs:
           apt-get update
           apt-get install -y --no-install-recommends ca-certificates git
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+          generate-run-shell: false
+          post-cleanup: none
+      - name: Install GCC 16 and CMake 4.4
+        run: scripts/install-toolchain.sh
       - run: scripts/release.sh
       - name: Check that the tag names the version that was built
         if: github.ref_type == 'tag'
         run: ls "build/dist/skein-${GITHUB_REF_NAME#v}-linux-${{ matrix.cpu }}.tar.gz"
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.artifact }}
           path: build/dist

@@ -33,19 +33,27 @@ jobs:
           apt-get update
           apt-get install -y --no-install-recommends ca-certificates git zstd
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # scripts/tidy.py selects files by their age.
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+          generate-run-shell: false
+          post-cleanup: none
+      - name: Install GCC 16, CMake 4.4 and Node.js 26
+        run: scripts/install-toolchain.sh node
       - name: Cache the results of the compiler and clang-tidy
-        uses: actions/cache@v5
+        uses: actions/cache@v6
         with:
           path: ${{ env.XDG_CACHE_HOME }}
           key: test-${{ github.sha }}
           restore-keys: test-
       - run: .ci/run
       - if: failure()
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@v7
         with:
           name: test-results
           path: build/results
