@@ -1,8 +1,14 @@
-# With SKEIN_PORTABLE, every library except glibc is linked statically. The option needs Debian 12. It does not change
-# how Skein's sources are compiled, so switching it only links again.
+# With SKEIN_PORTABLE, every library except glibc is linked statically, including the compiler's libstdc++. The
+# packages, the tarball and the image use it. It does not change how Skein's sources are compiled, so switching it only
+# links again, and the packaging tests can reuse the objects of an ordinary build.
 option(SKEIN_PORTABLE "Link a server that needs only glibc (on Debian 12)" OFF)
 if(NOT SKEIN_PORTABLE)
   return()
+endif()
+cmake_host_system_information(RESULT SKEIN_DISTRIBUTION QUERY DISTRIB_VERSION_CODENAME)
+if(NOT SKEIN_DISTRIBUTION STREQUAL "bookworm" OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  message(FATAL_ERROR "The packages and the tarball must be built with GCC on Debian 12, for example in a container. "
+                      "They then also run on newer systems. See docs/internals/building.md.")
 endif()
 enable_language(C)
 add_link_options(-static-libstdc++ -static-libgcc)
@@ -10,7 +16,8 @@ add_link_options(-static-libstdc++ -static-libgcc)
 # An upgraded package's files can be older than the objects, so the build would not notice a new version by itself.
 block()
   set(list_file ${CMAKE_BINARY_DIR}/LIBRARIES.txt)
-  execute_process(COMMAND ${CMAKE_SOURCE_DIR}/scripts/list-libraries.sh ${CMAKE_LIBRARY_ARCHITECTURE}
+  execute_process(COMMAND ${CMAKE_SOURCE_DIR}/scripts/list-libraries.sh ${CMAKE_CXX_COMPILER_VERSION}
+                          ${CMAKE_LIBRARY_ARCHITECTURE}
                   OUTPUT_VARIABLE libraries COMMAND_ERROR_IS_FATAL ANY)
   if(EXISTS ${list_file})
     file(READ ${list_file} previous)
@@ -19,7 +26,9 @@ block()
       file(REMOVE ${list_file} ${objects})
     endif()
   endif()
-  file(WRITE ${list_file} "${libraries}")
+  if(NOT EXISTS ${list_file})
+    file(WRITE ${list_file} "${libraries}")
+  endif()
 endblock()
 
 # The targets in this file have the names that the layers link, and so replace the shared libraries.

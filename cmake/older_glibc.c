@@ -1,5 +1,6 @@
-// Debian 12's static libgcc and libstdc++ call two functions that glibc 2.34 lacks. The portable server is
-// linked with --wrap for both, so that it also runs on RHEL 9, Amazon Linux 2023 and Ubuntu 22.04.
+// If GCC itself was built on Debian 12, its static libgcc and libstdc++ call two functions that glibc 2.34 lacks.
+// (conda-forge's build calls neither.) The portable server is linked with --wrap for both, so that it also runs on
+// RHEL 9, Amazon Linux 2023 and Ubuntu 22.04.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <link.h>

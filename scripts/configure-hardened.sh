@@ -10,5 +10,5 @@ set -euo pipefail
 export DEB_BUILD_MAINT_OPTIONS="hardening=+all reproducible=-fixfilepath,-fixdebugpath optimize=-lto"
 flags=$(dpkg-buildflags --export=sh)
 eval "$flags"
-cmake -S "$(dirname "$0")/.." --preset release --no-warn-unused-cli -B "$@" -DCMAKE_C_FLAGS="$CPPFLAGS $CFLAGS" \
+cmake -S "$(dirname "$0")/.." --preset release -Wno-unused-cli -B "$@" -DCMAKE_C_FLAGS="$CPPFLAGS $CFLAGS" \
   -DCMAKE_CXX_FLAGS="$CPPFLAGS $CXXFLAGS" -DCMAKE_EXE_LINKER_FLAGS="$LDFLAGS" >/dev/null

@@ -1,21 +1,26 @@
 #!/usr/bin/env bash
-# Makes the Debian packages, for the release of Debian that it runs on. scripts/release.sh makes portable ones.
+# Makes the Debian packages. Their server is linked with SKEIN_PORTABLE, because Debian 12 lacks GCC 16's libstdc++.
 #
 #   scripts/package.sh                       builds a hardened server, and writes the packages to build/packages
-#   scripts/package.sh <build> <folder>      packages an existing build, with the flags that it was compiled with
+#   scripts/package.sh <build> <folder>      packages an existing portable build, with the flags that it was compiled with
 #
 # SKEIN_PACKAGE_SUFFIX is appended to the package version. DEB_HOST_ARCH names the architecture of a cross-build.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 case $# in
   0)
-    "$root/scripts/build-hardened.sh"
+    "$root/scripts/build-hardened.sh" -DSKEIN_PORTABLE=ON
     set -- "$root/build/hardened" "$root/build/packages"
     ;;
   2) ;;
   *) echo "usage: $0 [<build> <folder>]" >&2; exit 2 ;;
 esac
 build=$(realpath "$1")
+grep -qsx SKEIN_PORTABLE:BOOL=ON "$build/CMakeCache.txt" || {
+  echo "$build is not a portable build, so its server would not run without the compiler's libraries." >&2
+  echo "Build it with -DSKEIN_PORTABLE=ON, or run $0 without arguments." >&2
+  exit 1
+}
 mkdir -p "$2"
 folder=$(realpath "$2")
 
@@ -34,13 +39,10 @@ skein ($version) unstable; urgency=medium
 
  -- $(sed -n 's/^Maintainer: //p' debian/control)  $(date -R -r "$build/bin/skein-server")
 END
-if grep -qx SKEIN_PORTABLE:BOOL=ON "$build/CMakeCache.txt"; then
-  cp "$build/LIBRARIES.txt" .
-  echo LIBRARIES.txt >debian/skein-server.docs
-  echo 'skein-server: embedded-library' >debian/skein-server.lintian-overrides
-fi
-SKEIN_BUILD=$build dpkg-buildpackage --build=binary --no-sign ${DEB_HOST_ARCH:+--host-arch "$DEB_HOST_ARCH"} >"$stage/log" 2>&1 ||
-  { tail -n 30 "$stage/log" >&2; exit 1; }
+cp "$build/LIBRARIES.txt" .
+# dpkg would otherwise require build-essential, and with it Debian's compiler.
+SKEIN_BUILD=$build dpkg-buildpackage --build=binary --no-sign --ignore-builtin-builddeps \
+  ${DEB_HOST_ARCH:+--host-arch "$DEB_HOST_ARCH"} >"$stage/log" 2>&1 || { tail -n 30 "$stage/log" >&2; exit 1; }
 # Without version and architecture, so that the manual can name them.
 for package in "$stage"/*.deb; do
   name=${package##*/}

@@ -101,8 +101,6 @@ replace_files() {
 
 case $# in
   0)
-    grep -qx VERSION_CODENAME=bookworm /etc/os-release ||
-      fail "Build the release on Debian 12, for example in a container. scripts/package.sh makes packages for this system."
     "$root/scripts/build-hardened.sh" -DSKEIN_PORTABLE=ON
     set -- "$root/build/hardened" "$root/build/dist"
     ;;

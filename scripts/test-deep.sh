@@ -50,7 +50,7 @@ catch_relaxed_store() {
   local planted=build/tsan/planted report
   mkdir -p $planted
   sed 's/published_.store(written_)/published_.store(written_, std::memory_order_relaxed)/' src/net/message_ring.h >$planted/message_ring.h
-  c++ -std=c++20 -O1 -fsanitize=thread -I $planted -I include tests/unit/net/message_ring_test.cc src/base/assert.cc \
+  c++ -std=c++23 -O1 -fsanitize=thread -I $planted -I include tests/unit/net/message_ring_test.cc src/base/assert.cc \
     -lgtest -lgtest_main -lfmt -o $planted/ring_test || return 1
   report=$(TSAN_OPTIONS=halt_on_error=1 timeout 300 $planted/ring_test 2>&1) || true
   grep -m 1 'ThreadSanitizer: data race' <<<"$report" || { echo "TSan missed the planted relaxed store."; return 1; }
@@ -238,7 +238,8 @@ deep_families() {
   return $status
 }
 
-# build_release COMMIT: builds build/releases/COMMIT/skein-server from the git history, unless it exists.
+# build_release COMMIT [packages]: builds build/releases/COMMIT/skein-server from the git history, unless it exists.
+# Packages are installed in systems without the compiler's libraries, so their server is portable.
 build_release() {
   local cache=$root/build/releases/$1
   [ ! -x "$cache/skein-server" ] || { [ -n "${2:-}" ] && [ ! -d "$cache/packages" ]; } || return 0
@@ -247,12 +248,15 @@ build_release() {
   git clone --quiet --shared --no-checkout . "$cache/source"
   git -C "$cache/source" checkout --quiet --detach "$1"
   # Warnings are off, because some releases treat those of a newer compiler as errors.
-  cmake -S "$cache/source" --preset release -DSKEIN_TESTS=OFF -DCMAKE_CXX_FLAGS=-w >/dev/null
+  cmake -S "$cache/source" --preset release -DSKEIN_TESTS=OFF -DCMAKE_CXX_FLAGS=-w ${2:+-DSKEIN_PORTABLE=ON} >/dev/null
   cmake --build "$cache/source/build/release" --target skein-server -j "$cores"
   if [ -n "${2:-}" ]; then
     # The package version has this time, and must be lower than that of the current build.
     touch --date "$(git log -1 --format=%cI "$1")" "$cache/source/build/release/bin/skein-server"
-    "$cache/source/scripts/package.sh" "$cache/source/build/release" "$cache/packages"
+    # The release's own packaging requires Debian's cmake and build-essential, which need not be installed.
+    mkdir -p "$cache/source/config/dpkg"
+    echo no-check-builddeps >"$cache/source/config/dpkg/buildpackage.conf"
+    XDG_CONFIG_HOME=$cache/source/config "$cache/source/scripts/package.sh" "$cache/source/build/release" "$cache/packages"
   fi
   mv "$cache/source/build/release/bin/skein-server" "$cache"
   rm -rf "$cache/source"
@@ -341,7 +345,7 @@ deep_release() {
   run_unskipped manual/tarball_test.py Cluster
 }
 
-# The README's two commands on minimal Debian 12 and 13 systems.
+# The README's two commands on minimal Debian 12 and 13 systems that have only the toolchain.
 deep_fresh() { /usr/bin/python3 tests/integration/packaging/fresh_system_test.py; }
 
 deep_arm64() { scripts/test-arm64.sh; }

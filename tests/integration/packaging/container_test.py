@@ -3,7 +3,7 @@
 
 With SKEIN_IMAGE=build, the Dockerfile's steps build the root file system in a fresh Debian. With SKEIN_IMAGE=last, only the
 last stage runs, with the server under test. Otherwise the root has this machine's /usr, the server under test and the entry
-point.
+point. In both cases that server is linked again with SKEIN_PORTABLE, as the image's is.
 """
 
 import contextlib
@@ -22,9 +22,9 @@ import yaml
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from hardening import missing_hardening  # noqa: E402
-from testbed import Connection, server_binary, wait_until  # noqa: E402
-from testbed.debian import Root, run  # noqa: E402
+from hardening import missing_hardening, needs_beyond_glibc  # noqa: E402
+from testbed import Connection, wait_until  # noqa: E402
+from testbed.debian import Root, portable_build, run  # noqa: E402
 from testbed.namespaces import run_on_hosts  # noqa: E402
 from testbed.resp import texts  # noqa: E402
 from testbed.servers import REPOSITORY  # noqa: E402
@@ -56,7 +56,9 @@ def build(stage, afterwards, built=None):
             folder = text
         elif name == "COPY" and text.startswith(". "):
             root.take_sources(text.split()[1])
-        elif name == "COPY" and text.startswith("--from"):
+        elif name == "COPY" and text.startswith("--from=mambaorg/micromamba:"):
+            root.take_micromamba()
+        elif name == "COPY" and text.startswith("--from=build "):
             run("cp", "-aT", built / text.split()[1][1:], root.path / text.split()[2][1:])
         elif name == "COPY":
             (root.path / text.split()[-1][1:]).mkdir(parents=True, exist_ok=True)
@@ -65,28 +67,39 @@ def build(stage, afterwards, built=None):
 
 
 def check_contents(image, kind):
-    """Fails unless the image has the license texts, the production files and, if the Dockerfile compiled it, a hardened server."""
+    """Fails unless the image has the license texts, the production files and a portable server, hardened if the Dockerfile compiled it."""
     for source in (REPOSITORY / "LICENSE", REPOSITORY / "packaging/THIRD-PARTY-LICENSES"):
         assert (image / "usr/local/share/doc/skein" / source.name).read_bytes() == source.read_bytes(), source
     for source in REPOSITORY.glob("conf/production-*.conf"):
         assert (image / "usr/share/skein" / source.name).read_bytes() == source.read_bytes(), source
+    assert (image / "usr/local/share/doc/skein/LIBRARIES.txt").is_file()
+    needed = needs_beyond_glibc(image / "usr/local/bin/skein-server")
+    assert not needed, f"the image's server needs: {needed}"
     if kind == "build":
         missing = missing_hardening(image / "usr/local/bin/skein-server")
         assert not missing, f"the image's server lacks: {missing}"
 
 
+def imitate_build_stage(afterwards):
+    """Returns a directory with the files that the last stage copies, taken from the build under test."""
+    folder = pathlib.Path(afterwards.enter_context(tempfile.TemporaryDirectory(prefix="skein-image-")))
+    portable = portable_build()
+    for name, target in (("bin/skein-server", "image/usr/local/bin"), ("LIBRARIES.txt", "skein/build/hardened")):
+        (folder / target).mkdir(parents=True)
+        shutil.copy(portable / name, folder / target)
+    (folder / "image/usr/local/bin/skein-sentinel").symlink_to("skein-server")
+    return folder
+
+
 def make_image(kind, afterwards):
     """Returns the image's root directory or, if `kind` is unset, a directory to use as /usr/local/bin."""
     first, last = stages()
-    folder = pathlib.Path(afterwards.enter_context(tempfile.TemporaryDirectory(prefix="skein-image-")))
-    programs = folder / "image/usr/local/bin"
-    programs.mkdir(parents=True)
-    shutil.copy(server_binary(), programs / "skein-server")
-    (programs / "skein-sentinel").symlink_to("skein-server")
+    built = build(first, afterwards) if kind == "build" else imitate_build_stage(afterwards)
     if kind:
-        image = build(last, afterwards, build(first, afterwards) if kind == "build" else folder)
+        image = build(last, afterwards, built)
         check_contents(image, kind)
         return image
+    programs = built / "image/usr/local/bin"
     (programs / "redis-server").symlink_to("skein-server")
     for script in ("docker-entrypoint.sh", "skein-healthcheck"):
         shutil.copy(FILES / script, programs)

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs the guide's first page and scripts/test.sh on minimal Debian systems, as a user who is not root but has sudo."""
+"""Runs the guide's first page and scripts/test.sh on minimal Debian systems with the toolchain, as a user who has sudo."""
 
 import os
 import subprocess
@@ -24,6 +24,7 @@ class FreshSystem(unittest.TestCase):
     def check(self, suite):
         root = Root(suite)
         self.addCleanup(root.remove)
+        root.install_toolchain()
         root.take_sources()
         root.run(ADD_USER)
 
@@ -36,7 +37,7 @@ class FreshSystem(unittest.TestCase):
         self.assertTrue(objects)
         run_as_user("scripts/test.sh")
         self.assertEqual([], [path for path, time in objects.items() if path.stat().st_mtime != time], "compiled twice")
-        self.assertEqual([], [name for name in ("clang", "npm", "lintian") if (root.path / "usr/bin" / name).exists()])
+        self.assertEqual([], [name for name in ("g++", "cmake", "clang-22", "npm", "lintian") if (root.path / "usr/bin" / name).exists()])
         self.assertEqual([], list((root.path / "etc/systemd/system").glob("*.wants/redis*")), "enabled at boot")
 
     def test_debian_12(self):

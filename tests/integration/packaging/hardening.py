@@ -1,4 +1,4 @@
-"""Checks that a server binary was built with the flags of scripts/build-hardened.sh."""
+"""Checks that a server binary was built with the flags of scripts/build-hardened.sh, and how it was linked."""
 
 import pathlib
 import re
@@ -7,6 +7,15 @@ import subprocess
 # Debian's static Lua is hardened in every build, so an imported symbol proves nothing about Skein's code. The compiler
 # flags are therefore checked by a function that Lua does not call, and by far more stack checks than Lua contains.
 MINIMUM_STACK_CHECKS = 1000
+
+
+def needs_beyond_glibc(binary: pathlib.Path) -> list[str]:
+    """Returns the shared libraries, search paths and symbol versions that `binary` needs and glibc 2.34 does not provide."""
+    headers = subprocess.check_output(["readelf", "--wide", "--dynamic", "--dyn-syms", str(binary)], text=True)
+    libraries = re.findall(r"\((?:NEEDED|RUNPATH|RPATH)\).*\[(.*)\]", headers)
+    versions = sorted(set(re.findall(r"@GLIBC_2\.(\d+)", headers)))
+    return ([name for name in libraries if not re.fullmatch(r"lib[cm]\.so\.6|ld-linux-.*", name)] +
+            [f"GLIBC_2.{minor}" for minor in versions if int(minor) > 34])
 
 
 def missing_hardening(binary: pathlib.Path) -> list[str]:

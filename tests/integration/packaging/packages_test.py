@@ -12,8 +12,9 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
+from hardening import needs_beyond_glibc  # noqa: E402
 from testbed import Server, server_binary  # noqa: E402
-from testbed.debian import make_packages, run  # noqa: E402
+from testbed.debian import portable_build, run  # noqa: E402
 from testbed.manual import script_of  # noqa: E402
 from testbed.resp import texts  # noqa: E402
 from testbed.servers import REPOSITORY  # noqa: E402
@@ -24,7 +25,9 @@ class Packages(unittest.TestCase):
     def setUpClass(cls):
         cls.folder = pathlib.Path(tempfile.mkdtemp(prefix="skein-packages-"))
         cls.addClassCleanup(shutil.rmtree, cls.folder)
-        make_packages(cls.folder)
+        build = portable_build()
+        run(REPOSITORY / "scripts/package.sh", build, cls.folder)
+        cls.linked = (build / "bin/skein-server").stat().st_mtime
         cls.packages = sorted(cls.folder.glob("*.deb"))
         cls.root = cls.folder / "root"
         for package in cls.packages:
@@ -39,7 +42,7 @@ class Packages(unittest.TestCase):
             self.assertNotRegex(run("dpkg-deb", "--field", package, "Depends", "Recommends"), "logrotate|cron")
 
     def test_the_version_increases_with_each_build(self):
-        linked = time.strftime("%Y%m%d.%H%M%S", time.gmtime(os.stat(server_binary()).st_mtime))
+        linked = time.strftime("%Y%m%d.%H%M%S", time.gmtime(self.linked))
         for package in self.packages:
             version = run("dpkg-deb", "--field", package, "Version").strip()
             self.assertEqual(linked, version.partition("+")[2])
@@ -57,8 +60,21 @@ class Packages(unittest.TestCase):
             self.assertRegex(notices, rf"{library}\S* +copyright")
         self.assertIn("permission is hereby granted", notices)
 
-    def test_a_server_with_shared_libraries_is_not_released(self):
+    def test_the_server_needs_only_glibc(self):
+        self.assertEqual([], needs_beyond_glibc(self.root / "usr/bin/skein-server"))
+        self.assertEqual(["libc6"], re.findall(r"\blib[^ ,]+", run("dpkg-deb", "--field", self.folder / "skein-server.deb", "Depends")))
+
+    def test_the_list_of_libraries_names_the_compiler_that_built_the_server(self):
+        listed = run("zcat", self.root / "usr/share/doc/skein-server/LIBRARIES.txt.gz")
+        compilers = run("readelf", "--string-dump=.comment", server_binary())
+        versions = dict(re.findall(r"^(libgcc|libstdc\+\+) +GCC +(\S+) ", listed, re.MULTILINE))
+        newest = max(re.findall(r"GCC: .* ([\d.]+)", compilers), key=lambda version: int(version.partition(".")[0]))
+        self.assertEqual({"libgcc": newest, "libstdc++": newest}, versions)
+
+    def test_a_server_with_shared_libraries_is_not_packaged_or_released(self):
         build = pathlib.Path(server_binary()).parents[1]
+        with self.assertRaisesRegex(AssertionError, "is not a portable build"):
+            run(REPOSITORY / "scripts/package.sh", build, self.folder / "dist")
         with self.assertRaisesRegex(AssertionError, "needs more than glibc: .*libssl"):
             run(REPOSITORY / "scripts/release.sh", build, self.folder / "dist")
         self.assertFalse((self.folder / "dist").exists())

@@ -67,6 +67,7 @@ class Files(unittest.TestCase):
                          "bin/skein-sentinel", "bin/skein-check-aof"):
                 self.assertTrue((tree / name).exists(), name)
             self.assertRegex((tree / "LIBRARIES.txt").read_text(), r"\nOpenSSL +libssl-dev +3\.\S+ +Apache-2.0\n")
+            self.assertRegex((tree / "LIBRARIES.txt").read_text(), r"\nlibstdc\+\+ +GCC +\d+\.")
             targets = {page.parent / link for page in tree.rglob("*.md") for link in re.findall(r"\]\(([\w./-]+)[)#]", page.read_text())}
             self.assertIn(tree / "docs/guide/install.md", targets)
             self.assertEqual([], [target for target in targets if not target.exists()])

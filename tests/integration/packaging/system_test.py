@@ -159,13 +159,14 @@ class FromSource(unittest.TestCase):
         root = Root("trixie")
         self.addCleanup(root.remove)
         root.run("test ! -w /proc/sys/vm/max_map_count")
+        root.install_toolchain()
         root.take_sources()
-        output = root.run(script_of("building", "Build the packages", "internals") + "cd build/packages\n" +
-                          script_of("install", "Install the packages") + "cd /skein\n" +
-                          script_of("building", "Without packages", "internals"), folder="/skein")
+        with self.assertRaisesRegex(AssertionError, "must be built with GCC on Debian 12"):
+            root.run(script_of("building", "Build the packages", "internals"), folder="/skein")
+        output = root.run(script_of("building", "Without packages", "internals"), folder="/skein")
         self.assertNotRegex(output, r"warning: .*\[-W")
-        self.assertIn("Skein server", root.run("/usr/bin/skein-server --version"))
-        self.assertEqual([], missing_hardening(root.path / "usr/bin/skein-server"))
+        self.assertIn("Skein server", root.run("/usr/local/bin/skein-server --version"))
+        self.assertEqual([], missing_hardening(root.path / "usr/local/bin/skein-server"))
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
-"""Creates a minimal Debian root file system in a directory, and boots systemd in it."""
+"""Makes the Debian packages, creates a minimal Debian root file system in a directory, and boots systemd in it."""
 
 import contextlib
+import fcntl
 import os
 import pathlib
 import shutil
@@ -22,9 +23,26 @@ def run(*words, timeout=1800, check=True, **options):
     return done.stdout
 
 
+def portable_build() -> pathlib.Path:
+    """Links the objects of the build under test with SKEIN_PORTABLE, and returns the directory of that second build.
+
+    It compiles only the few libraries of which Debian has no static version.
+    """
+    tested = pathlib.Path(os.environ.get("SKEIN_BUILD") or REPOSITORY / "build" / "release").resolve()
+    preset = tested.name
+    build = REPOSITORY / "build" / "portable" / preset
+    build.mkdir(parents=True, exist_ok=True)
+    launcher = pathlib.Path(__file__).resolve().with_name("reuse_object.sh")
+    with (build / "lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # Tests run in parallel.
+        run("cmake", "-S", REPOSITORY, "--preset", preset, "-B", build, "-DSKEIN_TESTS=OFF", "-DSKEIN_PORTABLE=ON",
+            f"-DCMAKE_CXX_COMPILER_LAUNCHER={launcher};{tested}")
+        run("cmake", "--build", build, "--target", "skein-server")
+    return build
+
+
 def make_packages(folder, suffix=""):
-    build = os.environ.get("SKEIN_BUILD") or REPOSITORY / "build" / "release"
-    run(REPOSITORY / "scripts/package.sh", build, folder, env=os.environ | {"SKEIN_PACKAGE_SUFFIX": suffix})
+    run(REPOSITORY / "scripts/package.sh", portable_build(), folder, env=os.environ | {"SKEIN_PACKAGE_SUFFIX": suffix})
 
 
 def _bootstrapped(suite):
@@ -46,7 +64,7 @@ class Root:
         self.path = pathlib.Path(tempfile.mkdtemp(prefix="skein-debian-"))
         run("cp", "-aT", copy_of or _bootstrapped(suite), self.path)
         self.path.chmod(0o755)
-        for name in ("/etc/apt/apt.conf.d", "/etc/ssl/certs", "/etc/resolv.conf", "/etc/hosts"):
+        for name in ("/etc/apt/apt.conf.d", "/etc/ssl/certs", "/usr/local/share/ca-certificates", "/etc/resolv.conf", "/etc/hosts"):
             if os.path.exists(name) and not copy_of:
                 (self.path / name[1:]).parent.mkdir(parents=True, exist_ok=True)
                 run("cp", "-rLT", name, self.path / name[1:])
@@ -65,6 +83,17 @@ class Root:
 
     def run(self, script, **options):
         return run(*self.entered("bash", "-ec", script, **options), timeout=3600)
+
+    def take_micromamba(self) -> None:
+        micromamba = shutil.which("micromamba")
+        assert micromamba, "this test needs micromamba on the PATH, to install the toolchain"
+        shutil.copy(micromamba, self.path / "usr/local/bin")
+
+    def install_toolchain(self, *parts: str) -> None:
+        """Runs scripts/install-toolchain.sh in the chroot."""
+        self.take_micromamba()
+        shutil.copy(REPOSITORY / "scripts/install-toolchain.sh", self.path / "usr/local/sbin")
+        self.run("apt-get -qq update; apt-get -qq -y --no-install-recommends install ca-certificates; install-toolchain.sh " + " ".join(parts))
 
     def take_sources(self, folder="/skein"):
         """Copies the repository's tracked files, and untracked files that are not ignored, into the chroot."""
