@@ -444,8 +444,22 @@ bool BusLink::write_batch() {
   const bool done =
       stream_.send_now(std::move(pieces),
                        [self = shared_from_this()](const asio::error_code& error) { self->written(error); });
-  if (done) count_sent();
+  if (done) {
+    count_sent();
+  } else {
+    unacknowledged_ = stream_.unacknowledged();
+  }
   return done;
+}
+
+// Waiting for the socket to become writable is not enough. The kernel reports that only when a third of the
+// send buffer is free, which takes seconds on a slow link.
+void BusLink::poll_progress(MonoTime now) {
+  if (is_dropped() || in_flight_.empty()) return;
+  const std::size_t unacknowledged = stream_.unacknowledged();
+  if (std::exchange(unacknowledged_, unacknowledged) == unacknowledged) return;
+  last_sent_ = now;
+  if (unsent_messages_ > Bus::kMaxMessageLag) bus_->on_progress(key_, true, now);
 }
 
 void BusLink::written(const asio::error_code& error) {

@@ -47,6 +47,8 @@ class BusLink final : public std::enable_shared_from_this<BusLink>, private Loop
   void resume() { read_later(); }
   // Together with what else is sent before the loop waits.
   void write_late();
+  // Notes whether the peer has taken any bytes of an unfinished write. It does not call the bus's owner.
+  void poll_progress(MonoTime now);
   void end_with(BusTrouble trouble);
   void follow_settings();
   [[nodiscard]] bool is_signed() const { return guard_.is_proven(); }
@@ -128,6 +130,7 @@ class BusLink final : public std::enable_shared_from_this<BusLink>, private Loop
   // Bytes queued and in flight.
   std::uint64_t unsent_ = 0;
   std::uint64_t unsent_messages_ = 0;
+  std::size_t unacknowledged_ = 0;  // Of the write in flight, when its progress was last checked.
   MonoTime last_sent_{};
 };
 

@@ -127,6 +127,7 @@ void Bus::tick(MonoTime now) {
     if (now - link->since() <= settings_.strangers_patience) break;
     link->end_with(BusTrouble::kNoMember);
   }
+  for (const auto& [key, link] : links_) link->poll_progress(now);
   const auto has_stalled = [&](const auto& link) { return now - link.second >= kLagTimeout; };
   if (std::erase_if(lagging_, has_stalled) != 0 && lagging_.empty()) owner_.on_bus_caught_up();
   strangers_packets_ = 0;

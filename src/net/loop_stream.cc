@@ -1,6 +1,8 @@
 #include <skein/net/loop_stream.h>
 
+#include <linux/sockios.h>
 #include <sys/epoll.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include <cerrno>
@@ -171,6 +173,14 @@ void LoopStream::send(std::vector<std::string_view> pieces, Done done) {
 bool LoopStream::send_now(std::vector<std::string_view> pieces, Done done) {
   unsent_ = std::move(pieces);
   return send_rest(std::move(done));
+}
+
+std::size_t LoopStream::unacknowledged() const {
+  int in_kernel = 0;
+  if (::ioctl(stream_.descriptor_, SIOCOUTQ, &in_kernel) != 0) in_kernel = 0;
+  auto bytes = static_cast<std::size_t>(in_kernel);
+  for (const std::string_view piece : unsent_) bytes += piece.size();
+  return bytes;
 }
 
 bool LoopStream::send_rest(Done done) {

@@ -45,6 +45,8 @@ class LoopStream {
   void send(std::vector<std::string_view> pieces, Done done);
   // True when they have left already: then `done` is not told.
   [[nodiscard]] bool send_now(std::vector<std::string_view> pieces, Done done);
+  // Returns how many bytes of the sending the peer has not acknowledged, including those in the kernel.
+  [[nodiscard]] std::size_t unacknowledged() const;
   void close();
 
   [[nodiscard]] asio::any_io_executor executor() { return executor_; }

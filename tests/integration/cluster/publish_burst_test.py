@@ -1,22 +1,67 @@
 #!/usr/bin/python3
 """Checks that a burst of Pub/Sub messages reaches every node that reads, and that a frozen node does not stop publishers."""
 
+import contextlib
 import os
 import signal
+import socket
 import sys
 import threading
+import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Cluster, reference_binary, request_bytes, wait_until  # noqa: E402
 from testbed.servers import server_binary  # noqa: E402
+from testbed.sync import has_input  # noqa: E402
 
 MEGABYTE = 1 << 20
 
 
 def counters(server):
     return dict(line.split(":", 1) for line in server.ask_text("CLUSTER", "INFO").splitlines())
+
+
+class SlowLink:
+    """Forwards connections to a bus port. It carries about 1.5 MB a second towards that port while `is_slow` is set."""
+
+    def __init__(self, port):
+        self.is_slow = True
+        self.forwarded = 0
+        self.longest_pause = 0  # In seconds. A busy machine can make the link stall.
+        self._listener = socket.socket()
+        self._listener.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 32768)
+        self._listener.bind(("127.0.0.1", 0))
+        self._listener.listen()
+        self.port = self._listener.getsockname()[1]
+        threading.Thread(target=self._accept, args=(port,), daemon=True).start()
+
+    def close(self):
+        self._listener.shutdown(socket.SHUT_RDWR)
+        self._listener.close()
+
+    def _accept(self, port):
+        with contextlib.suppress(OSError):
+            while True:
+                threading.Thread(target=self._serve, args=(self._listener.accept()[0], port), daemon=True).start()
+
+    def _serve(self, caller, port):
+        with contextlib.suppress(OSError), caller, socket.create_connection(("127.0.0.1", port)) as node:
+            threading.Thread(target=self._pass_answers, args=(node, caller), daemon=True).start()
+            while data := caller.recv(16384 if self.is_slow else MEGABYTE):
+                began = time.monotonic()
+                node.sendall(data)
+                self.forwarded += len(data)
+                if self.is_slow:
+                    time.sleep(0.01)
+                    self.longest_pause = max(self.longest_pause, time.monotonic() - began)
+
+    @staticmethod
+    def _pass_answers(node, caller):
+        with contextlib.suppress(OSError):
+            while data := node.recv(MEGABYTE):
+                caller.sendall(data)
 
 
 class Bursts(unittest.TestCase):
@@ -77,6 +122,29 @@ class Bursts(unittest.TestCase):
         self.addCleanup(is_done.set)
         self.publish([b"x" * MEGABYTE] * count)  # This is over twice as much as a link may hold.
         wait_until(lambda: int(counters(slow)["cluster_stats_messages_publish_received"]) >= before + count, 30, "all messages")
+
+    def test_a_slow_link_slows_the_publisher_during_one_large_message(self):
+        cluster = self.enterContext(Cluster(count=2, client_output_buffer_limit="pubsub 0 0 0", cluster_node_timeout=600_000))
+        self.sender, far = cluster.servers
+        link = SlowLink(far.port + 10000)
+        self.addCleanup(link.close)
+        far.ask("CONFIG", "SET", "cluster-announce-bus-port", link.port)
+        self.sender.ask("CLUSTER", "MEET", far.host, far.port, link.port)
+        wait_until(lambda: self.sender.ask("PUBLISH", "warm-up", "") == 0 and "cluster_stats_messages_publish_received" in counters(far),
+                   15, "the link")
+        subscriber = self.subscribe(far)
+        publisher = self.enterContext(self.sender.connect())
+        texts = [b"x" * 40 * MEGABYTE, b"next"]  # The first one alone exceeds the queue limit for a stalled peer.
+        publisher.ask("PUBLISH", "news", texts[0])
+        wait_until(lambda: link.forwarded > 2 * MEGABYTE, 60, "a part of the message")
+        publisher.send(request_bytes("PUBLISH", "news", texts[1]))
+        wait_until(lambda: link.forwarded > 3 * MEGABYTE, 60, "another part")
+        has_waited, link.is_slow = not has_input(publisher), False
+        if link.longest_pause > 0.1:
+            self.skipTest("the machine is too busy to keep the link from stalling")
+        self.assertTrue(has_waited)
+        self.assertEqual(b":0\r\n", publisher.read_reply())
+        self.assert_received(subscriber, texts)
 
     def test_a_frozen_node_does_not_stop_the_publisher(self):
         self.start()
