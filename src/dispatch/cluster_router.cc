@@ -150,6 +150,14 @@ KeyPresence ClusterRouter::count_keys() const {
   return presence;
 }
 
+NodeIndex ClusterRouter::target_of_primary(Slot slot) const {
+  const auto id = find_target_ && topology_->self().is_replica() ? find_target_(slot) : std::nullopt;
+  if (!id) return kNoNode;
+  // If this replica does not know the target yet, the primary can redirect the client there.
+  const NodeIndex target = topology_->find(*id);
+  return target.is_none() ? topology_->self().primary : target;
+}
+
 std::string ClusterRouter::redirect(std::string_view word, Slot slot, NodeIndex to,
                                     const Session& session) const {
   const auto target = format_target(topology_->node(to), settings_.cluster_preferred_endpoint_type,
@@ -172,7 +180,8 @@ std::optional<std::string> ClusterRouter::judge(const Session& session) {
   query_.readonly = session.readonly;
   const RouteFacts facts{.cluster_ok = cluster_ok_,
                          .allow_reads_when_down = settings_.cluster_allow_reads_when_down,
-                         .allow_shard_channels_when_down = settings_.cluster_allow_pubsubshard_when_down};
+                         .allow_shard_channels_when_down = settings_.cluster_allow_pubsubshard_when_down,
+                         .target_of_primary = target_of_primary(query_.slot)};
   const Route route = judge_route(query_, *topology_, facts, [this] { return count_keys(); });
   if (blocked_.has(query_.slot) && !query_.shard_channels &&
       (route.verdict == RouteVerdict::kServe || route.verdict == RouteVerdict::kMoved))

@@ -261,6 +261,7 @@ integration_test(slots/migration_durability_test 180)
 integration_test(slots/open_slots_test 240)
 integration_test(slots/rebalance_test 180 EXTRA_TOOLS HEAVY)
 integration_test(slots/resize_test 60)
+integration_test(slots/replica_reads_test 60)
 integration_test(slots/reshard_test 300 HEAVY SHARDS 2)
 
 integration_test(sync/quorum_operations_test 180)

@@ -8,6 +8,7 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -27,8 +28,12 @@ namespace skein {
 
 class ClusterRouter final : public Router {
  public:
-  // Both must outlive the router; settings are read when a call is routed.
-  ClusterRouter(Keyspace& keyspace, const Settings& settings) : keyspace_(keyspace), settings_(settings) {}
+  // See SlotMigrator::find_target_of_primary. The router asks at each read, so it has no copy to update.
+  using FindTarget = std::function<std::optional<NodeId>(Slot)>;
+
+  // The references must outlive the router; settings are read when a call is routed.
+  ClusterRouter(Keyspace& keyspace, const Settings& settings, FindTarget find_target = {})
+      : keyspace_(keyspace), settings_(settings), find_target_(std::move(find_target)) {}
 
   // The slot map or the cluster's state may have changed. Costs next to nothing when neither
   // has. Until the first call nothing is served.
@@ -72,9 +77,11 @@ class ClusterRouter final : public Router {
   [[nodiscard]] std::string redirect(std::string_view word, Slot slot, NodeIndex to,
                                      const Session& session) const;
   [[nodiscard]] KeyPresence count_keys() const;
+  [[nodiscard]] NodeIndex target_of_primary(Slot slot) const;
 
   Keyspace& keyspace_;
   const Settings& settings_;
+  FindTarget find_target_;
   std::optional<Topology> topology_;
   bool cluster_ok_ = false;
   std::array<std::uint8_t, kSlotCount> served_{};

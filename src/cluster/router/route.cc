@@ -27,7 +27,13 @@ Route judge_route(const RouteQuery& query, const Topology& topology, const Route
     return {reads_go_on ? RouteVerdict::kDownReadOnly : RouteVerdict::kDown, kNoNode};
   }
 
-  const NodeIndex leaving_to = owner == kSelf ? topology.migrating_to(query.slot) : kNoNode;
+  const Node& self = topology.self();
+  const bool reads_replica =
+      (query.readonly || query.shard_channels) && !query.writes && self.is_replica() && self.primary == owner;
+  // A replica loses the migrated keys together with its primary, so it must redirect their readers too.
+  const NodeIndex leaving_to = owner == kSelf  ? topology.migrating_to(query.slot)
+                               : reads_replica ? facts.target_of_primary
+                                               : kNoNode;
   const bool arriving =
       (owner != kSelf || leaving_to.is_none()) && !topology.importing_from(query.slot).is_none();
   const bool open = !leaving_to.is_none() || arriving;
@@ -44,10 +50,7 @@ Route judge_route(const RouteQuery& query, const Topology& topology, const Route
     return {RouteVerdict::kServe, kSelf};
   }
 
-  const Node& self = topology.self();
-  const bool reads_here = (query.readonly || query.shard_channels) && !query.writes;
-  if (reads_here && self.is_replica() && self.primary == owner) return {RouteVerdict::kServe, kSelf};
-  if (owner == kSelf) return {RouteVerdict::kServe, kSelf};
+  if (owner == kSelf || reads_replica) return {RouteVerdict::kServe, kSelf};
   return {RouteVerdict::kMoved, owner};
 }
 

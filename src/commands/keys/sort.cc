@@ -26,6 +26,8 @@
 #include <skein/keyspace/set_entry.h>
 #include <skein/keyspace/zset_entry.h>
 #include <skein/resp/key_errors.h>
+#include <skein/services/services.h>
+#include <skein/services/slot_migration_actions.h>
 
 #include "family.h"
 
@@ -415,14 +417,21 @@ void store_sorted(Call& call, const SortOptions& options, const SortElements& el
   call.reply.integer(static_cast<std::int64_t>(size));
 }
 
+// Returns whether this node, or its primary, is migrating the slot of the key to sort.
+bool is_in_migrating_slot(Call& call) {
+  const Router* const router = call.node.facts.router;
+  if (router == nullptr) return false;
+  const Slot slot = slot_of_key(call.arg(1));
+  const SlotMigrationActions* const migrations = services_of(call).slot_migrations;
+  return router->is_moving(slot) || (migrations != nullptr && migrations->find_leaving_slot(slot) == slot);
+}
+
 void sort(Call& call, bool may_store) {
   auto options = read_sort_options(call, may_store);
   if (!options) return;
   // While the slot is being migrated, BY and GET would miss the keys on the other node, so ask the client to
   // retry.
-  const Router* const router = call.node.facts.router;
-  if (router != nullptr && call.origin != CallOrigin::kPrimary && options->reads_other_keys() &&
-      router->is_moving(slot_of_key(call.arg(1))))
+  if (call.origin != CallOrigin::kPrimary && options->reads_other_keys() && is_in_migrating_slot(call))
     return call.reply.error(errors::kTryAgain);
   const Entry* entry = call.db().find(call.key(1), Use::kRead);
   SortElements elements;

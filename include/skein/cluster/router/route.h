@@ -35,6 +35,8 @@ struct RouteFacts {
   bool cluster_ok = false;
   bool allow_reads_when_down = false;
   bool allow_shard_channels_when_down = true;
+  // On a replica, the node to which its primary is moving the keys of the query's slot.
+  NodeIndex target_of_primary = kNoNode;
 };
 
 struct KeyPresence {

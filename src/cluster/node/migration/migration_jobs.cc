@@ -152,6 +152,17 @@ std::optional<Slot> MigrationJobs::find_leaving_slot(Slot from) const {
   return found;
 }
 
+std::optional<NodeId> MigrationJobs::find_target_of_primary(Slot slot) const {
+  if (!self().is_replica()) return std::nullopt;
+  for (const ShownSlot& open : uses_.moves.shown_slots()) {
+    if (open.slot == slot && !open.arrives) return open.other;
+  }
+  // As in find_leaving_slot, the deletions after an atomic migration can arrive before the new owner's claim.
+  if (marks().phase != MigrationPhase::kReleased || !marks().slots.has(slot)) return std::nullopt;
+  const NodeIndex target = uses_.store.other_primary();
+  return target.is_none() ? std::nullopt : std::optional(topology_.node(target).id);
+}
+
 Result<std::vector<JobId>> MigrationJobs::start_exports(std::span<const MigrationRequest> requests, Now now) {
   // A slot belongs to at most one unfinished job, which limits the queue to 16,384 jobs.
   SlotBitmap moving = job_ && job_->is_export ? job_->slots : SlotBitmap{};

@@ -37,6 +37,7 @@ class MigrationJobs final : public Part, public SlotMigrator {
                             Now now) override;
   [[nodiscard]] std::vector<std::string> check_job(const MigrationJob& job) const override;
   [[nodiscard]] std::optional<Slot> find_leaving_slot(Slot from) const override;
+  [[nodiscard]] std::optional<NodeId> find_target_of_primary(Slot slot) const override;
   void on_link_message(LinkMessage message, std::string_view detail, Now now) override;
   void on_link_failed(std::string reason, Now now) override;
   void set_draining(bool is_draining) override;

@@ -39,6 +39,11 @@ bool SlotMoves::goes_by_stream() const {
   return self().is_replica() && !self().primary.is_none() && shown_by_.is_none();
 }
 
+void SlotMoves::forget_told_slots() {
+  told_ = {};
+  if (goes_by_stream()) shown_slots_.clear();
+}
+
 void SlotMoves::close_shown_slot(Slot slot) {
   std::erase_if(shown_slots_, [&](const ShownSlot& shown) { return shown.slot == slot; });
 }

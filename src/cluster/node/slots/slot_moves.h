@@ -31,7 +31,8 @@ class SlotMoves final : public Part {
   void note_told_move(const AtomicMove& move);
   // A claim takes the slot from our primary, or gives it to that one.
   void note_claimed(Slot slot, NodeIndex claimant);
-  void forget_told_slots() { told_ = {}; }
+  // Forgets what came from the stream, because a full sync may have skipped the end of a migration.
+  void forget_told_slots();
   [[nodiscard]] StreamedMoves take_told_slots() { return std::exchange(told_, {}); }
   void forget_shown_slots() { shown_slots_.clear(), given_slots_ = {}, shown_by_ = {}, told_ = {}; }
   [[nodiscard]] bool has_arriving_slots_shown() const;

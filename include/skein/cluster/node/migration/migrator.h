@@ -131,6 +131,8 @@ class SlotMigrator {
   // Returns the lowest slot at or after `from` that this shard still owns, although a migration may already
   // have removed some of its keys from this node.
   [[nodiscard]] virtual std::optional<Slot> find_leaving_slot(Slot from) const = 0;
+  // On a replica, returns the node to which its primary is moving the keys of `slot`, if there is one.
+  [[nodiscard]] virtual std::optional<NodeId> find_target_of_primary(Slot slot) const = 0;
 
   // Handles a control message from the other primary of the migration. For kBusy, `detail` is the reason;
   // otherwise it is the sender's shard ID.
