@@ -216,8 +216,8 @@ struct Components final : private ClosingListener {
   HandoverViaSentinel sentinel_handover{{config, log, process, channels, replication, sentinels, role_changes,
                                          replica_wait, stopping, replica_checks,
                                          [this] { return leads_failover(); }}};
-  Shutdown shutdown{{loop, log, waiting, turns, turn, role, cluster_handover, sentinel_handover, replica_wait,
-                     final_save, stopping},
+  Shutdown shutdown{{loop, log, waiting, acceptor, turns, turn, role, cluster_handover, sentinel_handover,
+                     replica_wait, final_save, stopping},
                     [this] { finish_shutdown(); }};
   ServiceStatus status{{process, role, loading, replication, stopping, final_save}};
   Cron cron{{loop, config, facts, turns, turn}};

@@ -50,6 +50,9 @@ class IoThreads final : private ClientNet::Relay {
   // Sends as much pending output as possible without blocking, closes the sockets and joins the I/O threads.
   void stop();
 
+  // Passes all queued output and disconnects to the threads now, instead of at the end of the iteration.
+  void publish() { after_serving(); }
+
   [[nodiscard]] std::vector<Figures> figures() const;
   void reset_statistics();
 

@@ -300,17 +300,23 @@ std::size_t ClientTurns::close_clients(bool (*is_selected)(const Session&)) {
   return closed;
 }
 
-void ClientTurns::close_all() {
-  if (io_threads_ != nullptr) io_threads_->begin_shutdown();
-  clients_.each([this](Client& client) {
+void ClientTurns::close_now(bool (*is_selected)(const Session&)) {
+  clients_.each([&](Client& client) {
+    if (!is_selected(client.session)) return;
     if (client.session.is_replica() || !client.holds.is_unconfirmed()) {
-      // The event loop will not run again, so replies cannot wait for a replica or another lease check.
+      // The event loop is not running, so replies cannot wait for a replica or another lease check.
       gate_.held().forget(&client);
       outputs_.flush(client);
     }
     clients_.close(client, false);
   });
   clients_.let_go_closed(SIZE_MAX);
+  if (io_threads_ != nullptr) io_threads_->publish();
+}
+
+void ClientTurns::close_all() {
+  if (io_threads_ != nullptr) io_threads_->begin_shutdown();
+  close_now([](const Session&) { return true; });
   if (io_threads_ != nullptr) io_threads_->stop();
 }
 

@@ -75,6 +75,7 @@ std::size_t ClientAcceptor::bus_links() const {
 Result<void> ClientAcceptor::listen() {
   const Settings& settings = parts_.config.settings();
   if (auto usable = check_listen_settings(settings); !usable) return usable;
+  has_stopped_ = false;
   listeners_.set_mark(settings.socket_mark_id);
   if (auto result = listen_as(settings); !result) {
     parts_.log.warning("Warning: " + result.error().message());

@@ -35,7 +35,8 @@ class ClientAcceptor {
   };
   explicit ClientAcceptor(Parts parts);
 
-  // Opens the configured ports and the Unix socket. A returned error is a complete log line.
+  // Opens the configured ports and the Unix socket, also after stop_listening(). A returned error is a
+  // complete log line.
   [[nodiscard]] Result<void> listen();
   // Reopens the TCP ports after `bind` or a port has changed. On failure, it restores the ports of `before`.
   [[nodiscard]] Result<void> reopen_ports(const Settings& before);

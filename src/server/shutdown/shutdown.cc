@@ -8,6 +8,7 @@
 #include <skein/server/process/stop_signals.h>
 
 #include "final_save.h"
+#include "ports/client_acceptor.h"
 #include "roles/role.h"
 
 namespace skein {
@@ -37,7 +38,10 @@ Result<void> Shutdown::begin(const ShutdownRequest& request, MonoTime now) {
   if (parts_.stopping.ending.is_under_way()) {
     // If a shutdown is already in progress, a request with NOW skips the remaining wait. Any other request
     // waits for that shutdown.
-    return request.now ? end(request) : Result<void>{};
+    if (!request.now) return {};
+    if (!parts_.stopping.has_new_primary()) return end(request);
+    end_later(request);
+    return {};
   }
   parts_.log.warning("User requested shutdown...");
   parts_.stopping.refused_at.reset();
@@ -146,6 +150,26 @@ void Shutdown::on_handover_done(const Result<void>& outcome) {
   });
 }
 
+// After a handover, end() disconnects the clients, which it cannot do from inside a command.
+void Shutdown::end_later(const ShutdownRequest& request) {
+  asio::post(parts_.loop, [this, request] {
+    if (parts_.turn.is_held()) return parts_.turn.postpone([this, request] { end_later(request); });
+    parts_.turn.begin();
+    if (parts_.stopping.ending.is_under_way()) (void)end(request);
+  });
+}
+
+// Sends the clients to the new primary, because the final save blocks the event loop. A client that has sent
+// SHUTDOWN stays: it gets any error, and takes its disconnect to mean that the data has been saved.
+void Shutdown::release_clients() {
+  parts_.acceptor.stop_listening();
+  parts_.turns.close_now([](const Session& session) {
+    const bool awaits_exit =
+        session.suspended != nullptr && session.suspended->reason == SuspendReason::kHandover;
+    return !awaits_exit && !session.is_replica() && !session.is_primary_link;
+  });
+}
+
 Result<void> Shutdown::end(const ShutdownRequest& request) {
   if (parts_.stopping.is_final) return {};
   if (auto safe = check_safe(request); !safe) {
@@ -154,7 +178,15 @@ Result<void> Shutdown::end(const ShutdownRequest& request) {
   }
   parts_.wait.finish(request);
   save_to_stop();
+  // Without a new primary, clients have nowhere else to go. They stay in case the save fails, as in Redis.
+  const bool releases_clients = parts_.stopping.has_new_primary() && !parts_.turn.is_held();
+  if (releases_clients) release_clients();
   if (auto saved = parts_.final_save.save(request); !saved) {
+    if (const auto opened = releases_clients ? parts_.acceptor.listen() : Result<void>{}; !opened) {
+      parts_.log.warning(fmt::format(
+          "Cannot accept clients again after the failed shutdown: {} Fix the error of the save, and send SIGTERM.",
+          opened.error().message()));
+    }
     parts_.stopping.refused_at = read_boot_clock();
     parts_.stopping.was_unsafe = false;
     cancel(saved.error().message());

@@ -11,6 +11,7 @@
 
 namespace skein {
 
+class ClientAcceptor;
 class ClientTurns;
 class Turn;
 class WaitingRoom;
@@ -21,6 +22,7 @@ class Shutdown {
     asio::io_context& loop;
     Log& log;
     WaitingRoom& waiting;
+    ClientAcceptor& acceptor;
     ClientTurns& turns;
     Turn& turn;
     const Role& role;
@@ -49,6 +51,8 @@ class Shutdown {
   [[nodiscard]] Result<void> take_step(Ending::Step step);
   void take_step_later(Ending::Step step);
   void on_handover_done(const Result<void>& outcome);
+  void end_later(const ShutdownRequest& request);
+  void release_clients();
   [[nodiscard]] Result<void> end(const ShutdownRequest& request);
   void cancel(std::string_view answer);
 

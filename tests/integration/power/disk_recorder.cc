@@ -12,6 +12,7 @@
 // fdatasync takes, $DISK_RENAME_MICROS each rename; with $DISK_WRITES_WAIT what is written during a sync
 // waits for it. While the file $DISK_FAULT is there, sync_file_range meets an error that no fsync tells
 // again, as the kernel does it. While the file $DISK_HANG exists, each fdatasync of that file hangs.
+// While the file $DISK_HOLD_SAVE exists, the rename that completes an RDB file hangs.
 //
 // While $DISK_SICK is a symbolic link, its text is a fault of all changes below $DISK_ROOT: "error <errno>",
 // "delay <milliseconds>" or "hang". With the prefix "sync-", it affects only fsync and fdatasync.
@@ -73,7 +74,7 @@ int record() {
 }
 
 long recorded() {
-  struct stat facts {};
+  struct stat facts{};
   ::fstat(record(), &facts);
   return facts.st_size;
 }
@@ -265,8 +266,8 @@ int fsync(int descriptor) {
 }
 int fdatasync(int descriptor) {
   const char* const hang = std::getenv("DISK_HANG");
-  struct stat named {};
-  struct stat opened {};
+  struct stat named{};
+  struct stat opened{};
   while (hang != nullptr && ::stat(hang, &named) == 0 && ::fstat(descriptor, &opened) == 0 &&
          named.st_ino == opened.st_ino)
     ::usleep(10'000);
@@ -285,6 +286,9 @@ int sync_file_range(int descriptor, off64_t from, off64_t size, unsigned flags) 
 
 int rename(const char* from, const char* to) {
   take_time("DISK_RENAME_MICROS");
+  const char* const hold = std::getenv("DISK_HOLD_SAVE");
+  while (hold != nullptr && std::string_view(to).ends_with(".rdb") && ::access(hold, F_OK) == 0)
+    ::usleep(10'000);
   if (is_ours(absolute(from)) && sick_disk_fails()) return -1;
   return tell(next<int (*)(const char*, const char*)>("rename")(from, to), "R ",
               absolute(from) + "\t" + absolute(to));

@@ -69,6 +69,9 @@ class ClientTurns final : public ClientHandler {
   // Disconnects the selected clients, and returns their number. Replies that wait for a commit are discarded,
   // and all others are sent first.
   std::size_t close_clients(bool (*is_selected)(const Session&));
+  // Like close_clients, but closes the sockets without the event loop, and sends only what they take at once.
+  // It must not be called from a command.
+  void close_now(bool (*is_selected)(const Session&));
   void close_all();
   // A client that was closed while its call ran long goes now.
   void let_go_closed() { clients_.let_go_closed(); }
