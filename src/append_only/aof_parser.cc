@@ -99,6 +99,8 @@ void AofParser::note_line(std::string_view line) {
     return;
   }
   edits_.note_line(line);
+  // The earlier records do not describe the data any more, even if no new one follows.
+  if (line.starts_with(Edits::kMark)) last_record_.reset();
   lines_.push_back({.begin = offset_, .end = offset_ + line.size(), .has_zeros = has_zeros});
 }
 

@@ -1,6 +1,7 @@
 #include <skein/append_only/manifest.h>
 
 #include <algorithm>
+#include <charconv>
 #include <iterator>
 #include <utility>
 
@@ -20,6 +21,8 @@ constexpr std::string_view kSum = "#sum";
 constexpr std::string_view kBadFormat = "Invalid AOF manifest file format";
 constexpr std::string_view kBoot = "#boot ";
 constexpr std::string_view kClosed = "#closed ";
+constexpr std::string_view kLastSecret = "#secret ";
+constexpr std::string_view kDigest = "#digest ";
 
 // Returns the #sum line, which has the count and the CRC-64 of `lines`.
 std::string sum_line(std::string_view lines) {
@@ -102,9 +105,7 @@ Result<Manifest> Manifest::parse(std::string name, std::string_view text) {
     if (std::any_of(line.begin(), line.end(),
                     [](unsigned char c) { return c < ' ' && c != '\t' && c != '\r'; }))
       return fail("the line contains control characters");
-    if (line.starts_with(kBoot)) manifest.set_boot(std::string(line.substr(kBoot.size())));
-    if (line.starts_with(kClosed))
-      manifest.closed_size_ = parse_uint64(line.substr(kClosed.size())).value_or(0);
+    manifest.read_comment(line);
     if (line.starts_with('#')) continue;
     auto file = parse_file(line);
     if (!file) return fail(file.error().message());
@@ -118,6 +119,41 @@ Result<Manifest> Manifest::parse(std::string name, std::string_view text) {
   }
   manifest.lacks_checksum_ = !is_whole;
   return manifest;
+}
+
+void Manifest::read_comment(std::string_view line) {
+  if (line.starts_with(kBoot)) boot_ = line.substr(kBoot.size());
+  if (line.starts_with(kClosed)) closed_size_ = parse_uint64(line.substr(kClosed.size())).value_or(0);
+  if (line.starts_with(kLastSecret)) last_secret_ = line.substr(kLastSecret.size());
+  if (!line.starts_with(kDigest)) return;
+  line.remove_prefix(kDigest.size());
+  const auto kind = kind_of(take_until(' ', line));
+  const auto seq = parse_int64(take_until(' ', line));
+  const auto size = parse_uint64(take_until(' ', line));
+  std::uint64_t checksum = 0;
+  const bool has_checksum =
+      std::from_chars(line.data(), line.data() + line.size(), checksum, 16).ec == std::errc{};
+  if (kind && seq && size && has_checksum) digests_[{*kind, *seq}] = {.size = *size, .checksum = checksum};
+}
+
+std::vector<ListedFile> Manifest::completed_files() const {
+  std::vector<ListedFile> files;
+  if (base_) files.push_back(*base_);
+  if (!increments_.empty()) files.insert(files.end(), increments_.begin(), increments_.end() - 1);
+  return files;
+}
+
+std::optional<FileDigest> Manifest::digest(const ListedFile& file) const {
+  const auto found = digests_.find({file.kind, file.seq});
+  return found == digests_.end() ? std::nullopt : std::optional(found->second);
+}
+
+void Manifest::set_digest(const ListedFile& file, std::optional<FileDigest> digest) {
+  if (digest) {
+    digests_[{file.kind, file.seq}] = *digest;
+  } else {
+    digests_.erase({file.kind, file.seq});
+  }
 }
 
 const char* Manifest::add(ListedFile file) {
@@ -142,6 +178,14 @@ std::string Manifest::text() const {
   std::string lines;
   if (!boot_.empty()) lines += fmt::format("{}{}\n", kBoot, boot_);
   if (closed_size_ > 0) lines += fmt::format("{}{}\n", kClosed, closed_size_);
+  if (!last_secret_.empty() && !increments_.empty())
+    lines += fmt::format("{}{}\n", kLastSecret, last_secret_);
+  for (const ListedFile& file : completed_files()) {
+    if (const auto known = digest(file)) {
+      lines += fmt::format("{}{} {} {} {:016x}\n", kDigest, static_cast<char>(file.kind), file.seq,
+                           known->size, known->checksum);
+    }
+  }
   if (base_) lines += file_line(*base_);
   for (const ListedFile& file : history_) lines += file_line(file);
   for (const ListedFile& file : increments_) lines += file_line(file);
@@ -170,6 +214,7 @@ void Manifest::take_over(std::string file) {
 
 const ListedFile& Manifest::add_incr_file() {
   closed_size_ = 0;
+  last_secret_.clear();
   std::string file = new_name(increment_seq_, "incr.aof");
   return increments_.emplace_back(ListedFile{std::move(file), increment_seq_, ListedFile::Kind::kIncrement});
 }
@@ -180,6 +225,8 @@ const ListedFile& Manifest::replace_base(bool is_rdb, std::size_t kept) {
   std::vector<ListedFile> history(std::move_iterator(increments_.begin()), std::move_iterator(first_kept));
   increments_.erase(increments_.begin(), first_kept);
   if (base_) history.push_back(std::move(*base_));
+  for (const ListedFile& file : history) set_digest(file, std::nullopt);
+  if (increments_.empty()) closed_size_ = 0;
   history_.insert(history_.begin(), std::move_iterator(history.begin()), std::move_iterator(history.end()));
   for (ListedFile& file : history_) file.kind = ListedFile::Kind::kHistory;
   base_.reset();

@@ -89,7 +89,8 @@ RewritePlan RewriteMachine::advance(const Forked&, const Results& found, const I
   return {.effects = {SwitchIncrFile{std::move(next), facts.stream.db}}};
 }
 
-RewritePlan RewriteMachine::on_switched(const Result<void>& switched, const Inputs& facts) {
+RewritePlan RewriteMachine::on_switched(const Result<void>& switched, const Inputs& facts,
+                                        const Manifest* written) {
   SKEIN_ASSERT(std::holds_alternative<Switching>(work_));
   Switching switching = std::get<Switching>(std::exchange(work_, Idle{}));
   if (switching.round != round_) return {};
@@ -101,7 +102,7 @@ RewritePlan RewriteMachine::on_switched(const Result<void>& switched, const Inpu
     const Plan left = switching.ended ? drop(*switching.ended) : Plan{};
     return after(cannot_write(switched.error()), after(KillChild{}, left));
   }
-  manifest_ = std::move(switching.next);
+  manifest_ = written != nullptr ? *written : switching.next;
   if (switching.ended) return after(MeasureFiles{}, on_base(switching.base, *switching.ended, facts));
   work_ = switching.base;
   return {.effects = {MeasureFiles{}}};

@@ -266,6 +266,7 @@ integration_test(slots/replica_reads_test 60)
 integration_test(slots/reshard_test 300 HEAVY SHARDS 2)
 
 integration_test(sync/quorum_operations_test 180)
+integration_test(sync/damaged_files_test 180 AREA persistence SHARDS 2)
 integration_test(sync/read_lease_test 120)
 integration_test(sync/quorum_failures_test 120)
 integration_test(sync/sync_basics_test 60 QUICK)

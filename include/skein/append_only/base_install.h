@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <utility>
 
 #include <skein/append_only/manifest.h>
@@ -27,6 +28,9 @@ class BaseInstall {
 
   BaseInstall(Manifest next, bool keeps_history)
       : manifest_(std::move(next)), keeps_history_(keeps_history) {}
+
+  // Must be called before the first step.
+  void set_base_digest(std::optional<FileDigest> digest) { manifest_.set_digest(*manifest_.base(), digest); }
 
   [[nodiscard]] Step step() const { return step_; }
   void on_step_done(const Result<void>& outcome);

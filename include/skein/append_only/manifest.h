@@ -4,19 +4,20 @@
 // most one base file, followed by incremental files in ascending order. History files are waiting to be
 // deleted.
 //
-// Skein adds comment lines, which Redis drops when it rewrites the manifest. #sum has the count and checksum
-// of the other lines, to detect truncation. #boot has the machine's boot ID, to detect a reboot, which may
-// have lost data that was not fsynced. A manifest without files means that the initial rewrite has not
-// finished.
+// Skein adds comment lines, which Redis drops when it rewrites the manifest. They show whether the manifest
+// and its files are still as the server wrote them; docs/internals/append-only.md lists them. A manifest
+// without files means that the initial rewrite has not finished.
 //
 // This class does no I/O. The caller must write a changed manifest to disk before it relies on the change.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <skein/base/result.h>
@@ -32,6 +33,16 @@ struct ListedFile {
   bool operator==(const ListedFile&) const = default;
 };
 
+// Identifies the contents of a file that is no longer written. Its ends are enough for that, because they
+// have the file's own checksums, and its creation time or its random secret.
+struct FileDigest {
+  static constexpr std::uint64_t kEndBytes = 4096;
+
+  std::uint64_t size = 0;
+  std::uint64_t checksum = 0;  // The CRC-32C of the first kEndBytes, followed by that of the last.
+  bool operator==(const FileDigest&) const = default;
+};
+
 class Manifest {
  public:
   // `name` is `appendfilename`, the prefix for the names of new files.
@@ -45,10 +56,20 @@ class Manifest {
   // Returns the machine's boot ID at the time the files were written, or an empty string if it is unknown.
   [[nodiscard]] const std::string& boot() const { return boot_; }
   void set_boot(std::string id) { boot_ = std::move(id); }
-  // Returns the size of the last incremental file at the last clean shutdown, or 0 if it is unknown. The file
+  // Returns the size of the last incremental file when it was last closed, or 0 if it is unknown. The file
   // should never be shorter than this.
   [[nodiscard]] std::uint64_t closed_size() const { return closed_size_; }
   void set_closed_size(std::uint64_t size) { closed_size_ = size; }
+  // Returns the secret of the checksum records in the last incremental file, which identifies that file while
+  // it grows, or an empty string if it is unknown.
+  [[nodiscard]] const std::string& last_secret() const { return last_secret_; }
+  void set_last_secret(std::string secret) { last_secret_ = std::move(secret); }
+
+  // Returns the files that are no longer written: the base, and every incremental file but the last.
+  [[nodiscard]] std::vector<ListedFile> completed_files() const;
+  [[nodiscard]] std::optional<FileDigest> digest(const ListedFile& file) const;
+  // Sets or clears the digest of a completed file.
+  void set_digest(const ListedFile& file, std::optional<FileDigest> digest);
 
   [[nodiscard]] const std::optional<ListedFile>& base() const { return base_; }
   [[nodiscard]] const std::vector<ListedFile>& increments() const { return increments_; }
@@ -69,6 +90,8 @@ class Manifest {
  private:
   // Adds a parsed entry. Returns an error message, or null on success.
   [[nodiscard]] const char* add(ListedFile file);
+  // Reads one of Skein's comment lines other than #sum, and ignores any other line.
+  void read_comment(std::string_view line);
   // Returns a file name with the next free sequence number. The names of obsolete (history) files are
   // skipped, because their pending deletion would remove a new file of the same name.
   [[nodiscard]] std::string new_name(std::int64_t& seq, std::string_view end) const;
@@ -77,6 +100,8 @@ class Manifest {
   bool lacks_checksum_ = false;
   std::string boot_;
   std::uint64_t closed_size_ = 0;
+  std::string last_secret_;
+  std::map<std::pair<ListedFile::Kind, std::int64_t>, FileDigest> digests_;  // By type and sequence number.
   std::optional<ListedFile> base_;
   std::vector<ListedFile> increments_;
   std::vector<ListedFile> history_;

@@ -80,7 +80,9 @@ class RewriteMachine {
 
   [[nodiscard]] Plan on_idle(const Inputs& facts);
   [[nodiscard]] Plan on_base_ended(std::uint64_t round, const BaseOutcome& base, const Inputs& facts);
-  [[nodiscard]] Plan on_switched(const Result<void>& switched, const Inputs& facts);
+  // `written` is the new manifest, if the caller has added to the one in SwitchIncrFile.
+  [[nodiscard]] Plan on_switched(const Result<void>& switched, const Inputs& facts,
+                                 const Manifest* written = nullptr);
   [[nodiscard]] Plan on_persisted(const Result<void>& outcome, const Manifest& written, const Inputs& facts);
   // Returns the next plan. The caller calls this function after it has performed all effects of the previous
   // plan, or has stopped at one that failed. `found` holds the results of those effects.

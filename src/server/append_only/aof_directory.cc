@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/checksums.h>
+#include <skein/base/text.h>
 #include <skein/disk/directory_sync.h>
 #include <skein/disk/kept_copies.h>
 #include <skein/disk/new_file.h>
@@ -74,6 +75,19 @@ std::uint64_t AofDirectory::size_of(const ListedFile& file) const {
   std::error_code failed;
   const auto size = fs::file_size(path_of(file), failed);
   return failed ? 0 : size;
+}
+
+std::string AofDirectory::find_later_file(const Manifest& manifest) const {
+  const std::int64_t last = manifest.increments().empty() ? 0 : manifest.increments().back().seq;
+  std::error_code failed;
+  for (const auto& entry : fs::directory_iterator(path_, failed)) {
+    std::string name = entry.path().filename().string();
+    if (!name.starts_with(name_ + ".") || manifest.names(name)) continue;
+    std::string_view suffix = std::string_view(name).substr(name_.size() + 1);
+    const auto seq = parse_int64(take_until('.', suffix));
+    if (seq && *seq > last && suffix == "incr.aof" && size_of({.name = name}) > 0) return name;
+  }
+  return {};
 }
 
 Result<std::optional<Manifest>> AofDirectory::read() const {

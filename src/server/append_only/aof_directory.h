@@ -36,8 +36,11 @@ class AofDirectory {
   [[nodiscard]] append_only::Manifest empty_manifest() const { return append_only::Manifest(name_); }
 
   [[nodiscard]] const std::string& path() const { return path_; }  // The path ends with '/'.
+  [[nodiscard]] std::string manifest_path() const { return path_ + name_ + ".manifest"; }
   [[nodiscard]] std::string path_of(const append_only::ListedFile& file) const { return path_ + file.name; }
   [[nodiscard]] std::uint64_t size_of(const append_only::ListedFile& file) const;
+  // Returns the name of an incremental file with data that comes after the listed ones, or an empty string.
+  [[nodiscard]] std::string find_later_file(const append_only::Manifest& manifest) const;
   void remove(const std::vector<append_only::ListedFile>& files) const;
   // Returns a hash of the files' names and sizes, which is used to detect later whether they have changed.
   [[nodiscard]] std::uint64_t fingerprint(const append_only::Manifest& manifest) const;
@@ -60,7 +63,6 @@ class AofDirectory {
   Result<void> make() const;
 
  private:
-  [[nodiscard]] std::string manifest_path() const { return path_ + name_ + ".manifest"; }
   [[nodiscard]] Result<void> check_files(const append_only::Manifest& manifest) const;
   [[nodiscard]] Result<std::optional<append_only::Manifest>> find_without_manifest() const;
   [[nodiscard]] Result<std::optional<append_only::Manifest>> take_over() const;

@@ -9,6 +9,7 @@
 
 #include <skein/base/clock.h>
 #include <skein/persist/rdb_loader.h>
+#include <skein/server/append_only/changed_files.h>
 #include <skein/server/log/log.h>
 #include <skein/server/process/job_thread.h>
 #include <skein/server/process/process.h>
@@ -35,8 +36,8 @@ void AofLoader::begin(const AofDirectory& folder, const append_only::Manifest& m
   edited_.clear();
   needs_new_id_ = false;
   is_whole_ = true;
-  is_changed_ = is_changed_ || manifest.lacks_checksum();
-  manifest_ = fmt::format("{}{}.manifest", folder.path(), parts_.settings.appendfilename);
+  is_changed_ = comparison_.is_short || manifest.lacks_checksum();
+  manifest_ = folder.manifest_path();
   const auto add = [&](const append_only::ListedFile& file) {
     files_.push_back({.path = folder.path_of(file), .size = folder.size_of(file)});
   };
@@ -53,16 +54,11 @@ void AofLoader::begin(const AofDirectory& folder, const append_only::Manifest& m
 
 void AofLoader::begin_at_start(const AofDirectory& folder, const append_only::Manifest& manifest,
                                std::function<void(Loaded)> done) {
-  is_changed_ = false;
+  if (auto compared = compare_files(folder, manifest); !compared)
+    return done({.outcome = std::move(compared), .facts = {}});
   if (manifest.increments().empty()) return begin(folder, manifest, std::move(done));
   const std::string path = folder.path_of(manifest.increments().back());
   const std::uint64_t size = folder.size_of(manifest.increments().back());
-  if (size < manifest.closed_size()) {
-    is_changed_ = true;
-    parts_.logger.warning(
-        fmt::format("!!! Warning: the AOF file {} is {} bytes shorter than at shutdown. Writes may be lost",
-                    path, manifest.closed_size() - size));
-  }
   // A torn write is possible only if the machine has rebooted since the manifest was written. It can affect
   // only the last file, because each earlier file was fsynced before the next was created.
   const bool may_be_torn = !manifest.boot().empty() && manifest.boot() != boot_id();
@@ -78,6 +74,37 @@ void AofLoader::begin_at_start(const AofDirectory& folder, const append_only::Ma
                        if (repaired) return begin(folder, manifest, done);
                        done({.outcome = repaired, .facts = {}});
                      });
+}
+
+Result<void> AofLoader::compare_files(const AofDirectory& folder, const append_only::Manifest& manifest) {
+  comparison_ = {.last_secret = manifest.increments().empty() ? "" : manifest.last_secret()};
+  const std::vector<ChangedFile> changed = find_changed_files(folder.path(), manifest);
+  if (auto checked = check_not_emptied(changed, folder.manifest_path()); !checked) return checked;
+  for (const ChangedFile& file : changed) note_changed_file(file.describe());
+  if (const std::string later = folder.find_later_file(manifest); !later.empty()) {
+    parts_.logger.warning(fmt::format(
+        "The writes in {}{} are not loaded, because {} does not list that file. Either an initial AOF rewrite was "
+        "interrupted, or the manifest is an older one",
+        folder.path(), later, folder.manifest_path()));
+  }
+  if (manifest.increments().empty()) return {};
+  const append_only::ListedFile& last = manifest.increments().back();
+  if (const std::uint64_t size = folder.size_of(last); size < manifest.closed_size()) {
+    comparison_.is_short = true;
+    parts_.logger.warning(fmt::format(
+        "!!! Warning: the AOF file {} is {} bytes shorter than at shutdown. Writes may be lost, and the next "
+        "sync will be a full sync",
+        folder.path_of(last), manifest.closed_size() - size));
+  }
+  return {};
+}
+
+void AofLoader::note_changed_file(std::string_view change) {
+  comparison_.has_other_file = true;
+  parts_.logger.warning(fmt::format(
+      "!!! Warning: the AOF file {}. Writes may be lost, so the replication position is discarded, and the "
+      "next sync will be a full sync",
+      change));
 }
 
 Result<void> AofLoader::repair_torn_end(const std::string& path, std::optional<std::uint64_t> torn) const {
@@ -208,10 +235,15 @@ Result<void> AofLoader::end_file() {
   }
   done_bytes_ += replay_->file().read();
   secret_ = reader.secret();
+  const std::string& expected = comparison_.last_secret;
+  if (next_ + 1 == files_.size() && !secret_.empty() && !expected.empty() && secret_ != expected)
+    note_changed_file(fmt::format("{} is not the file that the server wrote last", file.path));
   note_edits(file, reader.edits());
   if (file.size == file.at) return {};
   facts_.replication.reset();
   facts_.unsealed_end = find_unsealed_end(reader);
+  // A manifest without a checksum may have lost the line of an earlier file.
+  if (facts_.unsealed_end && is_changed_ && !comparison_.is_short) needs_new_id_ = true;
   if (reader.has_writes() || !facts_.last_write) facts_.last_write = reader.last_write();
   if (whole == file.size) restore_position(reader);
   return {};
@@ -269,15 +301,21 @@ void AofLoader::end(Result<void> outcome) {
     for (int i = 0; i < parts_.replay.keyspace.count(); ++i) keys += parts_.replay.keyspace.db(i).size();
     parts_.loading.end_foreign(keys, 0);
   }
-  const bool needs_new_id = outcome && (edits_.are_new() || needs_new_id_);
-  if (needs_new_id) {
+  const Comparison comparison = std::exchange(comparison_, {});
+  const bool was_edited = outcome && (edits_.are_new() || needs_new_id_);
+  const bool needs_new_id = was_edited || (outcome && comparison.has_other_file);
+  if (was_edited) {
     if (edited_.empty()) edited_.push_back(manifest_ + ", or the end of its last file,");
     parts_.logger.warning(fmt::format(
         "!!! Warning: {} was edited. The edited AOF was loaded, and replicas will need a full sync",
         fmt::join(edited_, ", ")));
   }
   // A partially loaded dataset does not correspond to any replication offset.
-  if (!is_whole_) facts_.replication.reset();
+  if (!is_whole_ || needs_new_id) facts_.replication.reset();
+  // If only the end is missing, the position at which the data now ends is true. It still ranks the data, so
+  // that a replica with more of it takes over, but allows no partial resync.
+  if (comparison.is_short && facts_.replication)
+    facts_.unsealed_end = std::exchange(facts_.replication, std::nullopt);
   if (!is_whole_ || needs_new_id || facts_.replication) facts_.unsealed_end.reset();
   const auto done = std::exchange(done_, {});
   done({.outcome = std::move(outcome),

@@ -38,8 +38,8 @@ class AofLoader {
     // certain.
     RdbFacts facts;
     std::string secret{};  // This is the token in the last file's checksum records, if it has any.
-    // If the AOF was edited by hand, the caller must append this line to the last AOF file. The line declares
-    // that the replication ID stored in that file is no longer valid.
+    // If the AOF was edited or one of its files has changed, the caller must append this line to the last AOF
+    // file. The line declares that the replication ID stored in that file is no longer valid.
     std::string edit_line{};
     bool is_whole = true;  // This is false if rdb-skip-unsupported skipped part of the base file.
   };
@@ -48,8 +48,8 @@ class AofLoader {
   // Starts loading into the keyspace, which must be empty. Calls `done` once, when loading has ended.
   void begin(const AofDirectory& folder, const append_only::Manifest& manifest,
              std::function<void(Loaded)> done);
-  // Like `begin`, but for server startup: it first truncates the last file if a power failure left a torn
-  // write.
+  // Like `begin`, but for server startup: it compares the files with the manifest, and truncates the last
+  // file if a power failure left a torn write.
   void begin_at_start(const AofDirectory& folder, const append_only::Manifest& manifest,
                       std::function<void(Loaded)> done);
   // Like `begin`, but blocks until loading has finished.
@@ -61,6 +61,14 @@ class AofLoader {
     std::uint64_t size = 0;
     std::uint64_t at = 0;  // The commands start at this offset, after any RDB preamble.
   };
+  // What the comparison with the manifest has shown. It is empty except at startup.
+  struct Comparison {
+    std::string last_secret;      // The last file should have this secret.
+    bool has_other_file = false;  // A file is not the one that the server wrote.
+    bool is_short = false;        // The last file is shorter than when it was closed.
+  };
+  [[nodiscard]] Result<void> compare_files(const AofDirectory& folder, const append_only::Manifest& manifest);
+  void note_changed_file(std::string_view change);
   [[nodiscard]] Result<void> repair_torn_end(const std::string& path,
                                              std::optional<std::uint64_t> torn) const;
   void load_base(const std::string& path, bool may_go_on);
@@ -86,7 +94,8 @@ class AofLoader {
   std::string secret_;
   append_only::Edits edits_;  // This describes the manual edits found in the files read so far.
   std::vector<std::string> edited_;
-  bool is_changed_ = false;  // Something other than a server changed the manifest or a file's length.
+  Comparison comparison_;
+  bool is_changed_ = false;  // Something other than a server changed the manifest or the last file's length.
   bool needs_new_id_ = false;
   std::string manifest_;
   std::uint64_t done_bytes_ = 0;

@@ -118,6 +118,8 @@ class AofWriter final : public CommitSource {
   [[nodiscard]] const std::string& write_error() const { return error_; }
   // Returns the size of the current incremental file.
   [[nodiscard]] std::uint64_t size() const { return size_; }
+  // Returns the secret of the current incremental file. The AOF must be on.
+  [[nodiscard]] const std::string& secret() const { return file_->secret(); }
   // Returns false if the open file has been deleted or replaced, so that a restart would not find it.
   [[nodiscard]] bool has_name() const { return !file_ || file_->has_name(); }
   [[nodiscard]] std::size_t waiting() const;  // Returns the number of stream bytes not written yet.

@@ -51,6 +51,7 @@ class IncrFile {
   // to the file again.
   Result<void> sync(std::uint64_t size);
   [[nodiscard]] std::uint64_t size() const { return file_.size(); }
+  [[nodiscard]] const std::string& secret() const { return secret_; }
   [[nodiscard]] bool has_name() const { return file_.has_name(); }
 
  private:

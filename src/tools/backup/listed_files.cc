@@ -5,6 +5,7 @@
 #include <skein/append_only/manifest.h>
 #include <skein/base/text.h>
 #include <skein/cluster/topology/slot_ranges.h>
+#include <skein/server/append_only/changed_files.h>
 
 #include "file_input.h"
 
@@ -74,9 +75,15 @@ Result<FoundFile> list_aof(const fs::path& path, FoundFile::Intent intent) {
     omissions->losses.push_back(
         fmt::format("the AOF is incomplete: {} is {} bytes shorter than when its server stopped",
                     paths.back(), manifest->closed_size() - size));
+  const std::vector<ChangedFile> changed = find_changed_files(path.parent_path() / "", *manifest);
+  for (const ChangedFile& file : changed) {
+    const bool is_shorter = file.size == 0 || file.size < file.recorded_size;
+    (is_shorter ? omissions->losses : omissions->warnings)
+        .push_back("the AOF has changed: " + file.describe());
+  }
   return FoundFile{.path = path,
                    .intent = intent,
-                   .source = RestoreSource(path, paths, !manifest->lacks_checksum()),
+                   .source = RestoreSource(path, paths, !manifest->lacks_checksum() && changed.empty()),
                    .omissions = std::move(*omissions),
                    .parts = paths};
 }

@@ -16,6 +16,7 @@
 #include <skein/command/table/command.h>
 #include <skein/commands/table.h>
 #include <skein/dispatch/stream_calls.h>
+#include <skein/server/append_only/changed_files.h>
 #include <skein/server/append_only/command_file.h>
 
 #include "aof_repair.h"
@@ -228,6 +229,10 @@ int check_manifest(const AofCheckOptions& options) {
   const auto manifest = Manifest::parse({}, text.str());
   if (!manifest) return give_up(manifest.error().within(options.path).message());
   const std::string folder = fs::path(options.path).parent_path() / "";
+  const std::vector<ChangedFile> changed = find_changed_files(folder, *manifest);
+  if (const auto checked = check_not_emptied(changed, options.path); !checked)
+    return give_up(checked.error().message());
+  for (const ChangedFile& file : changed) fmt::print("[info] {}. Writes may be lost\n", file.describe());
   const auto& increments = manifest->increments();
   if (const auto& base = manifest->base()) {
     fmt::print("Start to check BASE AOF ({} format).\n",

@@ -20,6 +20,7 @@ from testbed.clusters import own_id, view  # noqa: E402
 from testbed.common_data import fill_server, read_all  # noqa: E402
 from testbed.migration import own_slots, start_migration, wait_finished  # noqa: E402
 from testbed.releases import PREVIOUS, file_of_release  # noqa: E402
+from testbed.replication import OPTIONS, syncs, wait_same_data  # noqa: E402
 from testbed.resp import texts  # noqa: E402
 from testbed.shards import find_shards, have_node_quorum, healthy_roles  # noqa: E402
 from testbed.shared_settings import SHARING, accepts, apply, library, listing, setting, wait_enabled, wait_function  # noqa: E402
@@ -39,6 +40,28 @@ class ReleaseTest(unittest.TestCase):
 
     def assert_no_kept_copies(self, server: Server) -> None:
         self.assertEqual([], list(server.folder.rglob("*.kept-*")))
+
+
+class Positions(ReleaseTest):
+    def test_a_replica_resyncs_partially_from_the_aof_of_the_other_release(self) -> None:
+        for preamble in ("yes", "no"):
+            with (self.subTest(preamble=preamble), Server(**OPTIONS) as primary,
+                  Server(PREVIOUS, replicaof=[primary.host, primary.port], appendonly="yes", aof_use_rdb_preamble=preamble,
+                         **OPTIONS) as replica):
+                for restarts, binary in enumerate(UPGRADE_AND_DOWNGRADE * 2):
+                    wait_same_data(primary, replica)
+                    replica.wait_rewritten()
+                    if restarts < 2:
+                        replica.ask("BGREWRITEAOF")
+                        replica.wait_rewritten()
+                    primary.ask("INCR", "counter")
+                    wait_same_data(primary, replica)
+                    replica.terminate()
+                    replica.binary = binary
+                    replica.start()
+                    wait_same_data(primary, replica)
+                    self.assertEqual((1, restarts + 1), syncs(primary), replica.log())
+                self.assertNotIn("!!! Warning", replica.log())
 
 
 class Standalone(ReleaseTest):

@@ -51,6 +51,29 @@ TEST(Manifest, ADamagedCommentHidesNoFile) {
   }
 }
 
+TEST(Manifest, KeepsDigestsOfCompletedFilesUntilARewriteReplacesThem) {
+  Manifest manifest("a");
+  const ListedFile base = manifest.replace_base(true, 0);
+  const ListedFile first = manifest.add_incr_file();
+  manifest.set_last_secret("first");
+  (void)manifest.add_incr_file();
+  EXPECT_EQ(manifest.last_secret(), "");
+  EXPECT_THAT(manifest.completed_files(), ElementsAre(base, first));
+  constexpr FileDigest kBase{.size = 10, .checksum = UINT64_MAX};
+  constexpr FileDigest kFirst{.size = 0, .checksum = 0};
+  manifest.set_digest(base, kBase);
+  manifest.set_digest(first, kFirst);
+  manifest.set_last_secret("second");
+
+  auto read = Manifest::parse("a", manifest.text());
+  ASSERT_TRUE(read);
+  EXPECT_EQ(read->digest(base), kBase);
+  EXPECT_EQ(read->digest(first), kFirst);
+  EXPECT_EQ(read->digest(read->replace_base(true, 1)), std::nullopt);
+  EXPECT_EQ(read->digest(base), std::nullopt);
+  EXPECT_EQ(read->last_secret(), "second");
+}
+
 TEST(Manifest, PassesOverCommentsAndWhatLaterVersionsSay) {
   const auto manifest = Manifest::parse("a", "# hello\nfile \"a b\\x01.aof\" SEQ 3 type i startoffset 5\n");
   ASSERT_TRUE(manifest);

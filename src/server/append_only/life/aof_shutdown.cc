@@ -3,6 +3,8 @@
 #include <filesystem>
 #include <utility>
 
+#include <skein/server/append_only/changed_files.h>
+
 #include "rewrite_runner.h"
 
 #include "aof_files.h"
@@ -29,6 +31,7 @@ Result<void> close_with_base(AofFiles& files, RewriteRunner& rewriting, Snapshot
   Manifest last = found ? found->value_or(folder.empty_manifest()) : *known;
   const std::string path = folder.path_of(last.replace_base(snapshots.base_is_snapshot(), 0));
   if (auto written = snapshots.write_base(path); !written) return written;
+  last.set_digest(*last.base(), read_digest(path));
   files.lock().retry_preserve(last);
   auto named = folder.write(last);
   if (!named) remove_unlisted(folder, *last.base());

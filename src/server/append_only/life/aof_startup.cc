@@ -1,5 +1,6 @@
 #include "aof_startup.h"
 
+#include <algorithm>
 #include <array>
 #include <filesystem>
 #include <utility>
@@ -8,6 +9,7 @@
 
 #include <skein/disk/directory_sync.h>
 #include <skein/disk/leftovers.h>
+#include <skein/server/append_only/changed_files.h>
 #include <skein/server/process/process.h>
 
 #include "aof_files.h"
@@ -118,6 +120,7 @@ Result<void> AofStartup::begin(const std::string& dump) {
 // Resumes appending to the AOF that the previous process wrote.
 Result<void> AofStartup::resume(Manifest next) {
   const AofDirectory& folder = files_.folder();
+  const std::string found_text = next.text();
   // If the last incremental file has a stale lock, start a new file. The lock is stale if the manifest has a
   // different boot ID: this process could lock the directory only because an operator removed the directory
   // lock of a machine that is off. If the boot ID is the same, a running process holds the file's lock.
@@ -130,27 +133,33 @@ Result<void> AofStartup::resume(Manifest next) {
                     folder.path_of(next.increments().back())));
   }
   const bool is_new = next.increments().empty() || is_left_locked;
-  if (is_new) {
-    (void)next.add_incr_file();
-    next.set_closed_size(0);
-  }
+  if (is_new) (void)next.add_incr_file();
   const std::string path = folder.path_of(next.increments().back());
   auto file = is_new ? AppendFile::create(path) : AppendFile::open(path);
   if (!file) return file.error();
-  // If the AOF was edited by hand, append the line that invalidates its replication ID. Do so before
-  // rewriting the manifest, because the rewrite removes the evidence of the edit.
-  const bool was_edited = !edit_line_.empty() && file->append(std::array{std::string_view(edit_line_)});
-  if (was_edited) next.set_closed_size(0);
+  // If the AOF has been changed, append the line that invalidates its replication ID. The manifest is the
+  // evidence of the change, so it may describe the present files only once that line is durable.
+  const bool was_edited =
+      !edit_line_.empty() && file->append(std::array{std::string_view(edit_line_)}) && file->sync();
   // An existing file keeps its secret (the token that identifies its checksum records), because a reader
   // searches only for the first secret in a file.
-  if (is_new || secret_.empty()) secret_ = append_only::ChecksumRecord::make_secret();
+  if (is_new || secret_.empty()) secret_ = next.last_secret();
+  if (secret_.empty()) secret_ = append_only::ChecksumRecord::make_secret();
+  if (was_edited || edit_line_.empty()) {
+    next.set_closed_size(was_edited ? file->size() : std::min(next.closed_size(), file->size()));
+    next.set_last_secret(secret_);
+    for (const append_only::ListedFile& completed : next.completed_files()) {
+      if (was_edited || !next.digest(completed))
+        next.set_digest(completed, read_digest(folder.path_of(completed)));
+    }
+  }
   auto increment = std::make_unique<IncrFile>(std::move(*file), secret_, parts_.replication.selected_db());
   const bool has_history = !next.history().empty() && !parts_.config->aof_disable_auto_gc;
   if (has_history) {
     folder.remove(next.history());
     next.forget_history();
   }
-  if (is_new || has_history || is_new_boot || was_edited) {
+  if (is_new_boot || was_edited || next.text() != found_text) {
     // If no incremental file was added, the old manifest is still valid. Ignore a write error in that case,
     // so that the server can start on a full disk.
     if (auto written = folder.write(next); !written && is_new) return written;
@@ -174,6 +183,8 @@ Result<void> AofStartup::create_files(const std::string& dump) {
     return made;
   auto increment = make_incr_file(folder.path_of(next.add_incr_file()), parts_.replication.selected_db());
   if (!increment) return increment.error();
+  next.set_digest(*next.base(), read_digest(base));
+  next.set_last_secret((*increment)->secret());
   files_.lock().retry_preserve(next);
   if (auto written = folder.write(next); !written) return written;
   rewriter_.machine().set_manifest(std::move(next));

@@ -6,6 +6,7 @@
 
 #include <skein/append_only/base_install.h>
 #include <skein/base/clock.h>
+#include <skein/server/append_only/changed_files.h>
 #include <skein/session/replica_session.h>
 
 #include "aof_files.h"
@@ -143,15 +144,21 @@ class RewriteRunner::Effects {
     stream().when_idle([owner = &owner_] { owner->run(owner->machine_.on_idle(owner->facts())); });
   }
   void operator()(const action::SwitchIncrFile& effect) {
+    const auto next = std::make_shared<Manifest>(effect.next);
     stream().switch_file(
-        [in = folder(), effect]() -> Result<std::unique_ptr<IncrFile>> {
-          auto made = make_incr_file(in.path_of(effect.next.increments().back()), effect.db);
+        [in = folder(), next, db = effect.db, size = stream().size()]() -> Result<std::unique_ptr<IncrFile>> {
+          auto made = make_incr_file(in.path_of(next->increments().back()), db);
           if (!made) return made;
-          if (auto written = in.write(effect.next); !written) return written.error();
+          const append_only::ListedFile completed = next->completed_files().back();
+          auto digest = read_digest(in.path_of(completed));
+          if (digest) digest->size = size;  // Something else may have truncated the open file.
+          next->set_digest(completed, digest);
+          next->set_last_secret((*made)->secret());
+          if (auto written = in.write(*next); !written) return written.error();
           return made;
         },
-        [owner = &owner_](const Result<void>& switched) {
-          owner->run(owner->machine_.on_switched(switched, owner->facts()));
+        [owner = &owner_, next](const Result<void>& switched) {
+          owner->run(owner->machine_.on_switched(switched, owner->facts(), next.get()));
         });
   }
   void operator()(const action::EndStream& effect) {
@@ -166,9 +173,11 @@ class RewriteRunner::Effects {
   void operator()(const action::Persist& effect) {
     Manifest next = effect.next;
     lock().retry_preserve(next);
+    if (stream().is_on() && !next.increments().empty()) next.set_last_secret(stream().secret());
     auto install = std::make_shared<BaseInstall>(std::move(next), effect.keeps_history);
     parts_.jobs.submit(
         [in = folder(), install, base = effect.base] {
+          install->set_base_digest(read_digest(base));
           while (install->step() != BaseInstall::Step::kDone)
             install->on_step_done(do_install_step(in, *install, base));
         },
