@@ -288,7 +288,8 @@ void DataNode::link_up(LinkId link) {
     replication_->on_connected(link.value());
     for (const Flight& flight : flights_) {
       if (flight.link == link)
-        send_message(link, MessageKind::kRestore, {flight.value, flight.key, flight.slot});
+        send_message(link, flight.replaces ? MessageKind::kRestore : MessageKind::kRestoreIfAbsent,
+                     {flight.value, flight.key, flight.slot});
     }
   });
 }
@@ -317,7 +318,8 @@ void DataNode::packet(const Arrival& arrival) {
       if (link.is_inbound() || link == primary_link_) replication_->on_bytes(link.value(), body);
       return;
     case MessageKind::kMigration: return migration_.on_packet(link, *arrival.bytes);
-    case MessageKind::kRestore: return on_restore(link, *decode_change(body));
+    case MessageKind::kRestore: return on_restore(link, *decode_change(body), true);
+    case MessageKind::kRestoreIfAbsent: return on_restore(link, *decode_change(body), false);
     case MessageKind::kFailover: static_cast<void>(host_.fail_over("")); return;
     case MessageKind::kForcedFailover: static_cast<void>(host_.fail_over("force")); return;
     case MessageKind::kRestored: return on_restored(link, true);
@@ -327,14 +329,15 @@ void DataNode::packet(const Arrival& arrival) {
 
 // Keys on their way.
 
-void DataNode::migrate(Slot slot, KeyNumber key, const NodeAddress& target, std::function<void(bool)> done) {
+void DataNode::migrate(Slot slot, KeyNumber key, const NodeAddress& target, std::function<void(bool)> done,
+                       bool replaces) {
   const Topology& topology = host_.node().topology();
   const KeyValue value = data_.value(slot, key);
   const bool may_leave =
       topology.self().is_primary() && !host_.node().recovery.is_holding_back() && may_write();
   if (value == 0 || !may_leave || is_in_flight(slot, key)) return done(false);
   const LinkId link = LinkId::outbound(++last_link_);
-  flights_.push_back({slot, key, value, link, host_.now().mono + kMigrateTimeout, std::move(done)});
+  flights_.push_back({slot, key, value, link, host_.now().mono + kMigrateTimeout, std::move(done), replaces});
   network_.open(machine_, link, target.ip, target.port);
 }
 
@@ -359,9 +362,10 @@ bool DataNode::may_take_key(Slot slot) const {
          !node.recovery.is_holding_back() && may_write();
 }
 
-// REPLACE: a key that was sent before, and whose answer was lost, is sent again.
-void DataNode::on_restore(LinkId link, const Change& key) {
-  if (!may_take_key(key.slot)) return send_message(link, MessageKind::kNotRestored);
+// A resharding uses REPLACE, because it sends a key again if the answer was lost.
+void DataNode::on_restore(LinkId link, const Change& key, bool replaces) {
+  if (!may_take_key(key.slot) || (!replaces && data_.value(key.slot, key.key) != 0))
+    return send_message(link, MessageKind::kNotRestored);
   witness_.writes().on_serving(host_);
   witness_.last_copies().on_deleted(data_.value(key.slot, key.key));
   if (SyncRules* rules = witness_.sync_rules()) rules->on_restored(host_, key.value);

@@ -77,7 +77,9 @@ class DataNode final : public Peer, public SlotKeys, private ReplicationNode::Ow
   // What clients and operators ask for.
   void write(WriteRequest request);
   // MIGRATE of one key; `done(true)` when it is there and no longer here.
-  void migrate(Slot slot, KeyNumber key, const NodeAddress& target, std::function<void(bool)> done);
+  // Without `replaces`, a target that has the key refuses it (BUSYKEY).
+  void migrate(Slot slot, KeyNumber key, const NodeAddress& target, std::function<void(bool)> done,
+               bool replaces = true);
   void erase(Slot slot, KeyNumber key);
 
   [[nodiscard]] MigrationLink& migration() { return migration_; }
@@ -113,6 +115,7 @@ class DataNode final : public Peer, public SlotKeys, private ReplicationNode::Ow
     LinkId link;
     MonoTime give_up_at;
     std::function<void(bool)> done;
+    bool replaces = true;
     bool is_answered = false;
     bool has_arrived = false;
   };
@@ -143,7 +146,8 @@ class DataNode final : public Peer, public SlotKeys, private ReplicationNode::Ow
   // The first byte of each packet on the client port.
   enum class MessageKind : std::uint8_t {
     kReplication,
-    kRestore,  // MIGRATE's key
+    kRestore,          // MIGRATE's key
+    kRestoreIfAbsent,  // The same without REPLACE.
     kRestored,
     kNotRestored,
     kFailover,
@@ -184,7 +188,7 @@ class DataNode final : public Peer, public SlotKeys, private ReplicationNode::Ow
   void change(const Change& change);
 
   void end_flights(const std::function<bool(const Flight&)>& which);
-  void on_restore(LinkId link, const Change& key);
+  void on_restore(LinkId link, const Change& key, bool replaces);
   void land();
   void on_restored(LinkId link, bool is_done);
   void release_restores();

@@ -101,9 +101,11 @@ bool SlotMoves::take_keys_home(Slot slot, Host& owner) {
         host->data().erase(slot, key);
         continue;
       }
+      // Like redis-cli --cluster fix, this omits REPLACE, because a client can create the key meanwhile.
       const auto outcome = std::make_shared<std::optional<bool>>();
-      host->data().migrate(slot, key, {owner.ip(), owner.settings().port, 0, 0},
-                           [outcome](bool is_done) { *outcome = is_done; });
+      host->data().migrate(
+          slot, key, {owner.ip(), owner.settings().port, 0, 0},
+          [outcome](bool is_done) { *outcome = is_done; }, false);
       if (!sim_.run_until([&] { return outcome->has_value(); }, kKeyLimit) || !**outcome) return false;
     }
   }

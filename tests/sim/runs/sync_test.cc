@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "runs/slot_moves.h"
 #include "runs/sync_scenarios.h"
 
 namespace skein::sim {
@@ -77,6 +78,36 @@ TEST(SyncChecks, OneFaultyHostIsExcusedOnlyByTheTwoCopyWindow) {
   EXPECT_THAT(lose_the_only_member(false), testing::ElementsAre(testing::Pair(exemption::kTwoCopyWindow, 1)));
   EXPECT_THAT(lose_the_only_member(true),
               testing::ElementsAre(testing::Pair(exemption::kSyncAllMembersLost, 1)));
+}
+
+// A slot's former owner has an outdated key again, as after a restart from an old snapshot. A client creates
+// that key at the owner while `repair` is moving the outdated one there. Returns the violation, if any.
+std::optional<std::string> write_during_repair(const std::function<void(SyncStage&, KeyNumber)>& repair) {
+  constexpr KeyNumber kKey = 7;
+  SyncStage stage(1, {});
+  Host& former_owner = stage.host(1);
+  stage.sim.data().on_operated(Slot{0});
+  const KeyValue outdated = stage.sim.data().writes().on_write(former_owner, Slot{0}, kKey);
+  former_owner.data().replication().write(Change{outdated, kKey, Slot{0}});
+  stage.sim.queue().after(1us, [&] { stage.primary.data().write({.key = kKey, .reply = {}}); });
+  repair(stage, kKey);
+  stage.finish();
+  return stage.sim.take_violation();
+}
+
+TEST(SyncChecks, TheRepairOfASlotKeepsAKeyThatAClientHasJustCreated) {
+  const auto fix = [](SyncStage& stage, KeyNumber /*key*/) {
+    SlotMoves moves(stage.sim, 1);
+    EXPECT_FALSE(moves.fix());
+    EXPECT_TRUE(moves.fix());
+  };
+  EXPECT_EQ(write_during_repair(fix), std::nullopt);
+  const auto replace = [](SyncStage& stage, KeyNumber key) {
+    stage.host(1).data().migrate(Slot{0}, key, {stage.primary.ip(), stage.primary.settings().port, 0, 0},
+                                 [](bool /*has_moved*/) {});
+  };
+  EXPECT_THAT(write_during_repair(replace),
+              testing::Optional(testing::HasSubstr("a protected write is lost")));
 }
 
 TEST(SyncReplication, EachKilledPrimaryIsReplacedWithinHalfASecond) {
