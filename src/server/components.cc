@@ -44,7 +44,8 @@ Components::Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEve
                    [this](std::vector<ReplicaAck>& links) {
                      replication.replicas().for_each_session([&](const ReplicaSession& replica) {
                        if (!replica.token.empty())
-                         links.push_back({replica.token, replica.sync_acknowledged, replica.acknowledged_at});
+                         links.push_back({replica.token, replica.sync_acknowledged, replica.acknowledged_at,
+                                          replica.acknowledged, replica.sync_received});
                      });
                      return replication.follows_primary();
                    }}),

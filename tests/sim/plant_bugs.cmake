@@ -430,6 +430,60 @@ plant(cluster/node/state/node_quorum.cc
   [[= any_wants_nodes &&]]
   [[= any_wants_nodes && (has_setting || !sim::planted.switch_back_alone) &&]])
 
+# Stalled members.
+plant(cluster/node/sync/in_sync_set.cc
+  [=[if (!record.has(member)) return true;]=]
+  [=[if (sim::has_stall_bug("no_stall_limit")) return false;
+  if (!record.has(member)) return true;]=])
+plant(cluster/node/sync/in_sync_set.cc
+  [=[return std::min<nanoseconds>(lag_limit(), insync::kStallLimit);]=]
+  [=[return std::min<nanoseconds>(lag_limit(), insync::kStallLimit) / (sim::has_stall_bug("short_stall_limit") ? 2 : 1);]=])
+plant(cluster/node/sync/commit_tracker.cc
+  [=[std::min<nanoseconds>(gap, kLongestTick)]=]
+  [=[sim::has_stall_bug("count_own_stall") ? gap : std::min<nanoseconds>(gap, kLongestTick)]=])
+plant(replication/primary_link_acks.cc
+  [=[return progress != sent_ || awaits_disk;]=]
+  [=[return (progress != sent_ && !sim::has_stall_bug("report_no_progress")) || (awaits_disk && !sim::has_stall_bug("silent_during_fsync"));]=])
+plant(cluster/node/sync/link_pace.cc
+  [=[if (has_moved || awaits_disk)]=]
+  [=[if (has_moved || (awaits_disk && !sim::has_stall_bug("fsync_is_a_stall")))]=])
+plant(cluster/node/sync/link_pace.cc
+  [=[lacked * kTransferTimePerByte]=]
+  [=[(sim::has_stall_bug("no_time_for_bytes") ? 0 : lacked) * kTransferTimePerByte]=])
+plant(cluster/node/sync/link_pace.cc
+  [=[unapplied * kApplyTimePerByte]=]
+  [=[(sim::has_stall_bug("no_time_to_apply") ? 0 : unapplied) * kApplyTimePerByte]=])
+plant(cluster/node/sync/link_pace.cc
+  [=[if (!reports_progress()) return {};]=]
+  [=[if (sim::has_stall_bug("progress_excuses_any_lag")) return seconds{60};
+  if (!reports_progress()) return {};]=])
+plant(cluster/node/sync/link_pace.cc
+  [=[if (waited <= kStallLimit)]=]
+  [=[if (sim::has_stall_bug("ignore_execution_time")) return;
+  if (waited <= kStallLimit || sim::has_stall_bug("count_later_writes"))]=])
+plant(cluster/node/sync/link_pace.cc
+  [=[quiet_ - round_trip()]=]
+  [=[quiet_ - (sim::has_stall_bug("ignore_round_trip") ? nanoseconds{0} : round_trip())]=])
+plant(cluster/node/sync/link_pace.cc
+  [=[if (!round_trip_ || time < *round_trip_)]=]
+  [=[if (!round_trip_ || time < *round_trip_ || sim::has_stall_bug("queue_raises_round_trip"))]=])
+plant(cluster/node/sync/commit_tracker.cc
+  [=[found->pace.reports_progress()]=]
+  [=[(found->pace.reports_progress() || sim::has_stall_bug("hurry_older_release"))]=])
+plant(cluster/node/sync/in_sync_set.cc
+  [=[return !is_last_remote && remaining >= settings_.min_sync_replicas;]=]
+  [=[return (!is_last_remote || sim::has_stall_bug("hurry_last_remote")) && (remaining >= settings_.min_sync_replicas || sim::has_stall_bug("hurry_required"));]=])
+plant(cluster/node/sync/in_sync_set.cc
+  [=[tracker_.is_stalled(other.incarnation, stall_limit() / 2)]=]
+  [=[(tracker_.is_stalled(other.incarnation, stall_limit() / 2) && !sim::has_stall_bug("rely_on_stalled_member"))]=])
+plant(cluster/node/sync/in_sync_set.cc
+  [=[tracker_.is_stalled(member.incarnation, stall_limit() / 2)]=]
+  [=[!sim::has_stall_bug("check_port_late") && tracker_.is_stalled(member.incarnation, stall_limit() / 2)]=])
+plant(cluster/node/sync/in_sync_set.cc
+  [=[  penalty.cause = problem;]=]
+  [=[  penalty.cause = problem;
+  if (sim::has_stall_bug("constant_backoff")) penalty.backoff.reset();]=])
+
 # Faulty hosts.
 plant(cluster/node/sync/in_sync_set.cc
   [[was_probe_slow_ || promises_took > kSlowAnswers;]]

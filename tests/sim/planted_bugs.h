@@ -231,6 +231,8 @@ struct PlantedBugs {
   std::string_view exchange_bug;
   // The name of a bug in the handling of sick hosts.
   std::string_view sick_bug;
+  // The name of a bug in the wait for a stalled member.
+  std::string_view stall_bug;
   // The name of a bug in the replacement of a cache's nodes.
   std::string_view cache_bug;
   // The name of a bug in DatasetHistory.
@@ -241,6 +243,7 @@ inline PlantedBugs planted;
 [[nodiscard]] inline bool has_settings_bug(std::string_view name) { return planted.settings_bug == name; }
 [[nodiscard]] inline bool has_exchange_bug(std::string_view name) { return planted.exchange_bug == name; }
 [[nodiscard]] inline bool has_sick_bug(std::string_view name) { return planted.sick_bug == name; }
+[[nodiscard]] inline bool has_stall_bug(std::string_view name) { return planted.stall_bug == name; }
 [[nodiscard]] inline bool has_cache_bug(std::string_view name) { return planted.cache_bug == name; }
 [[nodiscard]] inline bool has_history_bug(std::string_view name) { return planted.history_bug == name; }
 // While `claim_before_saving` shows its claim.

@@ -1,4 +1,5 @@
-// Shows that the runs of runs/member_scenarios.h fail if a rule about members is left out.
+// Shows that the runs of runs/member_scenarios.h and runs/stall_scenarios.h fail if a rule about members is
+// left out.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -8,6 +9,7 @@
 
 #include "planted_bugs.h"
 #include "runs/member_scenarios.h"
+#include "runs/stall_scenarios.h"
 
 namespace skein::sim {
 
@@ -37,6 +39,38 @@ TEST(PlantedMemberBug, EachIsCaught) {
     const auto scenario = std::ranges::find(member_scenarios(), name, &SyncScenario::name);
     ASSERT_NE(scenario, member_scenarios().end());
     planted.sick_bug = bug;
+    std::optional<std::string> violation;
+    for (std::uint64_t seed = 1; seed <= 10 && !violation; ++seed) violation = scenario->run(seed);
+    EXPECT_THAT(violation.value_or("it passes"), testing::HasSubstr(std::string(symptom))) << bug;
+    planted = {};
+  }
+}
+
+TEST(PlantedStallBug, EachIsCaught) {
+  const std::array<std::string_view, 3> omissions[] = {
+      {"no_stall_limit", "replica_freezes", "waited too long"},
+      {"short_stall_limit", "replica_pauses_briefly", "needless removal"},
+      {"count_own_stall", "primary_stalls", "needless removal"},
+      {"report_no_progress", "large_value_arrives", "needless removal"},
+      {"no_time_for_bytes", "large_value_arrives", "needless removal"},
+      {"no_time_to_apply", "large_value_is_applied", "needless removal"},
+      {"progress_excuses_any_lag", "replica_trickles", "waited too long"},
+      {"silent_during_fsync", "fsync_is_slow", "needless removal"},
+      {"fsync_is_a_stall", "fsync_is_slow", "needless removal"},
+      {"ignore_execution_time", "write_is_slow", "needless removal"},
+      {"count_later_writes", "primary_stays_busy", "waited too long"},
+      {"ignore_round_trip", "link_gets_longer", "needless removal"},
+      {"queue_raises_round_trip", "writes_queue_up", "includes the queue"},
+      {"hurry_older_release", "older_replica_pauses", "needless removal"},
+      {"hurry_last_remote", "last_remote_replica_pauses", "needless removal"},
+      {"hurry_required", "required_replica_pauses", "needless removal"},
+      {"rely_on_stalled_member", "both_replicas_pause", "needless removal"},
+      {"check_port_late", "port_is_blocked_on_shared_host", "not replaced"},
+      {"constant_backoff", "replica_stalls_repeatedly", "too soon"}};
+  for (const auto& [bug, name, symptom] : omissions) {
+    const auto scenario = std::ranges::find(stall_scenarios(), name, &SyncScenario::name);
+    ASSERT_NE(scenario, stall_scenarios().end());
+    planted.stall_bug = bug;
     std::optional<std::string> violation;
     for (std::uint64_t seed = 1; seed <= 10 && !violation; ++seed) violation = scenario->run(seed);
     EXPECT_THAT(violation.value_or("it passes"), testing::HasSubstr(std::string(symptom))) << bug;

@@ -58,6 +58,7 @@ struct ReplicaSession {
   // For synchronous replication: the token of the handshake, and the last offset that may count for a commit.
   SyncToken token;
   std::optional<ReplOffset> sync_acknowledged;
+  std::optional<ReplOffset> sync_received;  // How much of the stream it has received, if it reports that.
   // Up to there the stream is in an append-only file of the replica's, on the disk.
   ReplOffset kept = kNothingKept;
   MonoTime acknowledged_at{};

@@ -9,8 +9,8 @@ namespace skein {
 bool SyncControl::uses_sync_replication() const { return member_->records.is_in_use(); }
 
 CommitState SyncControl::commit(std::span<const ReplicaAck> links, std::optional<ReplOffset> end,
-                                MonoTime now) {
-  return member_->in_sync.commit(links, end, now);
+                                nanoseconds executed, MonoTime now) {
+  return member_->in_sync.commit(links, end, executed, now);
 }
 
 ReadLeaseStatus SyncControl::read_lease() const { return member_->read_lease.status(); }

@@ -118,20 +118,23 @@ Option read_sync_token(Call& call, std::size_t at) {
   return Option::kTaken;
 }
 
+// Returns the number after the word `name`, if that word is at position `at`.
+std::optional<ReplOffset> read_named_offset(Call& call, std::size_t at, std::string_view name) {
+  if (at + 1 >= call.size() || !call.is_word(at, name)) return std::nullopt;
+  const auto offset = parse_int64(call.arg(at + 1));
+  return offset ? std::optional(ReplOffset{*offset}) : std::nullopt;
+}
+
 // Never answered: it stands between a replica's reads of the stream.
 Option read_acknowledgement(Call& call, std::size_t at) {
   const auto offset = parse_int64(call.arg(at));
   if (!offset || call.session.replica == nullptr || !call.session.replica->is_replica())
     return Option::kEndsCall;
-  std::optional<ReplOffset> aof;
-  if (at + 2 < call.size() && call.is_word(at + 1, "fack")) {
-    if (const auto stored = parse_int64(call.arg(at + 2))) aof = ReplOffset{*stored};
-  }
-  call.session.replica->sync_acknowledged.reset();
-  if (const std::size_t next = at + (aof ? 3 : 1); next + 1 < call.size() && call.is_word(next, "sack")) {
-    if (const auto safe = parse_int64(call.arg(next + 1)); safe && *safe <= *offset)
-      call.session.replica->sync_acknowledged = ReplOffset{*safe};
-  }
+  const auto aof = read_named_offset(call, at + 1, "fack");
+  const std::size_t next = at + (aof ? 3 : 1);
+  const auto safe = read_named_offset(call, next, "sack");
+  call.session.replica->sync_acknowledged = safe <= ReplOffset{*offset} ? safe : std::nullopt;
+  call.session.replica->sync_received = read_named_offset(call, next + 2, "recv");
   call.session.replica->lacked_behind = {};
   for (const std::string_view word : call.arguments.subspan(at)) {
     if (word.starts_with(wire_words::kReplicasLack))

@@ -57,6 +57,7 @@ void write_sync_replication(const InfoSource& from, InfoText& to) {
   to.state("sync_replication_state", name_of(sync.state), gauge("skein_sync_replication_state"));
   if (sync.state == SyncInfo::State::kOff) return;
   to.field("sync_replicas_in_sync", sync.replicas_in_sync, gauge("skein_sync_replicas_in_sync"));
+  to.field("sync_replica_stalls", sync.stalls, counter("skein_sync_replica_stalls_total"));
   to.field("sync_unready_nodes", sync.unready_nodes, gauge("skein_sync_unready_nodes"));
   to.field("sync_record", sync.record_number);
   const QuorumInfo quorum = from.services.cluster->views.quorum_info();

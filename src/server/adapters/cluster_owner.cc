@@ -65,6 +65,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
 
   void on_sync_input() override {
     node_->seal.update();
+    node_->replication.acknowledge_progress();
     node_->sync_commit.on_cluster_input();
     node_->group_gate.update();
     node_->read_lease.on_cluster_input();

@@ -48,6 +48,8 @@ class Witness(MembershipTest):
         self.assertNotIn(witness.address, primary.ask_text("CLUSTER", "REBALANCE", "DRYRUN"))
         self.assertTrue(request(witness, "GET", "k").startswith(b"-MOVED"))
         self.assertLessEqual(findings(witness).keys(), findings(primary).keys())
+        primary.ask("CONFIG", "SET", "min-sync-replicas", 1)  # A busy machine could otherwise get the replica removed.
+        wait_info(primary, sync_replicas_in_sync=1)
         primary.kill()
         wait_until(lambda: request(replica, "GET", "k") == b"$1\r\nv\r\n", 30, "the failover")
         self.assertEqual(0, witness.ask("DBSIZE"))

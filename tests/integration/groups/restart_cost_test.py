@@ -79,11 +79,15 @@ class Costs(unittest.TestCase):
     def test_a_replica_that_dies_with_more_than_the_backlog_on_its_way_needs_no_full_sync(self):
         group = self.start()
         replica = group.replicas[0]
+        group.primary.ask("CONFIG", "SET", "min-sync-replicas", 2)  # The paused replica is then still a member when it dies.
+        group.wait_healthy()
         pause(replica)
         with group.primary.connect() as client:
             client.send(request_bytes("SET", "key", "x" * 3 * MEGABYTE))
             wait_until(lambda: group.replicas[1].ask("EXISTS", "key"), 10, "the write")
             replica.kill()
+            wait_until(lambda: group.primary.info()["connected_slaves"] == "1", 10, "the link to close")
+            group.primary.ask("CONFIG", "SET", "min-sync-replicas", 0)
         self.assertEqual(self.full_syncs_to_rejoin(replica), 0)
 
     def test_a_damaged_backlog_file_costs_only_full_syncs_which_are_not_delayed_while_writes_wait(self):

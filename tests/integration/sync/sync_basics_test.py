@@ -45,7 +45,7 @@ class InACluster(SyncTest):
         with self.primary.connect() as client:
             client.ask("REPLCONF", "sync-token", "1-2")
             self.assertRegex(client.request("PSYNC", "?", -1), b"^-NOMASTERLINK")
-        self.assertEqual(b"+PONG\r\n", self.send("REPLCONF ACK 9 SACK 9", "REPLCONF ACK 9 SACK x", "PING").read_reply())
+        self.assertEqual(b"+PONG\r\n", self.send("REPLCONF ACK 9 SACK 9", "REPLCONF ACK 9 SACK x", "REPLCONF ACK 9 SACK 9 RECV x", "PING").read_reply())
         self.assertEqual(1, self.primary.ask("INCR", "key"))
 
 

@@ -82,6 +82,7 @@ class MixedRestarts(SyncTest):
         self.primary.ask("SAVE")
         self.write()
         self.replica.ask("SAVE")
+        self.check()  # On a busy machine, the writes can have removed the replica as stalled.
         crashed = [self.replica, self.primary] if with_replica else [self.primary]
         for server in crashed:
             server.ask("CLUSTER", "SAVECONFIG")

@@ -203,7 +203,7 @@ void DataNode::update_commit() {
   acks_.clear();
   for (const auto& [connection, replica] : replication_->replicas()) {
     if (!replica.token.empty() && replica.stage != ReplicationNode::Replica::Stage::kHandshake)
-      acks_.push_back({replica.token, replica.safe, replica.heard});
+      acks_.push_back({replica.token, replica.safe, replica.heard, replica.acknowledged, replica.received});
   }
   // A server that loads its file has an empty stream.
   const auto end = is_replica() ? std::nullopt : std::optional(is_loading() ? ReplOffset{} : data_.offset());

@@ -82,6 +82,7 @@ class DataNode final : public Peer, public SlotKeys, private ReplicationNode::Ow
                bool replaces = true);
   void erase(Slot slot, KeyNumber key);
 
+  [[nodiscard]] const CommitState& commit_state() const { return commit_->state(); }
   [[nodiscard]] MigrationLink& migration() { return migration_; }
   [[nodiscard]] const Dataset& data() const { return data_; }
   // Whether it holds what its primary has sent it since it began to follow.

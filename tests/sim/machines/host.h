@@ -119,8 +119,12 @@ class Host final : public Peer {
   // Returns null unless the process is shutting down.
   [[nodiscard]] CleanStop* clean_stop() { return stop_ ? &*stop_ : nullptr; }
   [[nodiscard]] CommitState commit(std::span<const ReplicaAck> links, std::optional<ReplOffset> end) {
-    return node_->sync.commit(links, end, now().mono);
+    const bool has_written = std::exchange(reported_end_, end) != end;
+    return node_->sync.commit(links, end, has_written ? std::exchange(next_write_time_, {}) : nanoseconds{0},
+                              now().mono);
   }
+  // Simulated writes take no time. The next one is reported to the cluster node as having taken this long.
+  void set_next_write_time(nanoseconds time) { next_write_time_ = time; }
   void pause();
   void resume();
   void move(std::string ip, std::uint16_t port);  // only while it is down
@@ -298,6 +302,8 @@ class Host final : public Peer {
   std::string ip_;
   std::map<std::string, std::vector<std::string>> dns_;
   NodeSettings settings_;
+  std::optional<ReplOffset> reported_end_;
+  nanoseconds next_write_time_{0};
   ReplicationSettings replication_;
   HostClocks clocks_;
   Random random_;

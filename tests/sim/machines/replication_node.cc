@@ -95,7 +95,9 @@ std::optional<SavedBacklog> ReplicationNode::backlog_to_save() {
 void ReplicationNode::tick() {
   const MonoTime now = owner_.now();
   if (source_) {
-    if (!stream_.empty()) carry_out(link_effect::Stream{});
+    const std::string bytes = unread_.substr(0, read_limit_.value_or(0));
+    unread_.erase(0, bytes.size());
+    if (!stream_.empty() || !bytes.empty()) receive(bytes);
     handle(link_.on_tick(now));
     advance_full_sync();
   }

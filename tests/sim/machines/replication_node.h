@@ -12,6 +12,7 @@
 #include <skein/replication/effect_encoder.h>
 #include <skein/replication/full_sync_plan.h>
 #include <skein/replication/log.h>
+#include <skein/replication/primary_link_acks.h>
 #include <skein/replication/primary_link_machine.h>
 #include <skein/replication/saved_backlog.h>
 #include <skein/replication/sync_admission.h>
@@ -68,6 +69,7 @@ class ReplicationNode {
     bool has_data = false;  // It has resynced partially, or acknowledged its full sync.
     ReplOffset acknowledged;
     std::optional<ReplOffset> safe;  // What it has acknowledged for synchronous replication.
+    std::optional<ReplOffset> received;
     MonoTime heard{};
     std::optional<ReplicationLog::Reader> reader;
   };
@@ -145,8 +147,14 @@ class ReplicationNode {
   void restore(const SavedBacklog& saved) { restore_backlog(saved, data_.ids(), log_); }
   // Starts full syncs without their delay from now on, as a shutdown does.
   void hurry_full_syncs() { settings_.full_sync.delay = {}; }
-  // On a link with a token, acknowledges the safe offset if it has changed.
+  // On a link with a token, sends an acknowledgement if AckPacer finds one due.
   void acknowledge_progress();
+  // These three last until the process ends.
+  void set_value_size(std::size_t bytes) { value_.assign(bytes, 'x'); }
+  // Makes this replica read its primary's stream only at ticks, and at most this much of it.
+  void limit_reads(std::size_t bytes) { read_limit_ = bytes; }
+  // Makes this replica acknowledge as release 0.4.0 does.
+  void omit_progress_reports() { reports_progress_ = false; }
   // Call this about every 100 ms.
   void tick();
 
@@ -224,7 +232,9 @@ class ReplicationNode {
   void carry_out(const link_effect::Acknowledge& effect);
   void carry_out(const link_effect::TakeOverAnswered& /*effect*/) {}
   void carry_out(const link_effect::Say& effect) { owner_.log(effect.text); }
-  void send_ack();
+  [[nodiscard]] StreamProgress read_progress();
+  void send_ack(const StreamProgress& progress);
+  void receive(std::string_view bytes);
   void advance_full_sync();
   void flush_old_data();
   // Executes the next command or transaction, and returns false if there is no complete one.
@@ -263,7 +273,10 @@ class ReplicationNode {
   std::uint64_t role_changes_ = 0;
   bool was_streaming_ = false;
   std::optional<MonoTime> down_since_;
-  std::optional<ReplOffset> sent_safe_;
+  AckPacer ack_pacer_;
+  bool reports_progress_ = true;
+  std::optional<std::size_t> read_limit_;
+  std::string unread_;  // What the read limit keeps in the socket.
 };
 
 }  // namespace skein::sim

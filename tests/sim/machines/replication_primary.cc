@@ -117,6 +117,7 @@ void ReplicationNode::on_ack(Replica& replica, const Arguments& words) {
   replica.has_data = true;
   replica.acknowledged = ReplOffset{*parse_int64(words[2])};
   if (words.size() > 3) replica.safe = ReplOffset{*parse_int64(words[4])};
+  replica.received = words.size() > 5 ? std::optional(ReplOffset{*parse_int64(words[6])}) : std::nullopt;
   if (std::exchange(replica.stage, ReplicaStage::kOnline) != ReplicaStage::kOnline) feed_replicas();
   owner_.on_acknowledged();
 }

@@ -31,32 +31,40 @@ void ReplicationNode::carry_out(const link_effect::Connect& /*effect*/) {
 void ReplicationNode::carry_out(const link_effect::Close& /*effect*/) {
   if (connection_ != 0) owner_.close(std::exchange(connection_, 0));
   stream_.clear();
-  sent_safe_.reset();
+  unread_.clear();
+  ack_pacer_ = {};
 }
 
 void ReplicationNode::carry_out(const link_effect::Send& effect) {
   if (connection_ != 0) owner_.send(connection_, effect.bytes);
 }
 
-void ReplicationNode::carry_out(const link_effect::Acknowledge& /*effect*/) {
-  if (!source_->token.empty()) sent_safe_ = owner_.safe_offset(source_->token);
-  send_ack();
+void ReplicationNode::carry_out(const link_effect::Acknowledge& /*effect*/) { send_ack(read_progress()); }
+
+StreamProgress ReplicationNode::read_progress() {
+  StreamProgress progress{.received = log_.end() + std::ssize(stream_), .applied = log_.end(), .safe = {}};
+  if (!source_->token.empty()) progress.safe = owner_.safe_offset(source_->token);
+  return progress;
 }
 
 void ReplicationNode::acknowledge_progress() {
   if (!link_.is_streaming() || source_->token.empty()) return;
-  const ReplOffset safe = owner_.safe_offset(source_->token);
-  if (std::exchange(sent_safe_, safe) != safe) send_ack();
+  if (const StreamProgress progress = read_progress(); ack_pacer_.is_due(progress, owner_.now()))
+    send_ack(progress);
 }
 
-void ReplicationNode::send_ack() {
-  const Digits offset(log_.end().value);
+void ReplicationNode::send_ack(const StreamProgress& progress) {
+  ack_pacer_.on_sent(progress, owner_.now());
+  const Digits offset(progress.applied.value);
   link_effect::Send request;
-  request.bytes.reserve(96);
-  if (sent_safe_) {
-    request_text::append(request.bytes, {"REPLCONF", "ACK", offset, "SACK", Digits(sent_safe_->value)});
-  } else {
+  request.bytes.reserve(128);
+  if (!progress.safe) {
     request_text::append(request.bytes, {"REPLCONF", "ACK", offset});
+  } else if (reports_progress_) {
+    request_text::append(request.bytes, {"REPLCONF", "ACK", offset, "SACK", Digits(progress.safe->value),
+                                         "RECV", Digits(progress.received.value)});
+  } else {
+    request_text::append(request.bytes, {"REPLCONF", "ACK", offset, "SACK", Digits(progress.safe->value)});
   }
   carry_out(request);
 }
@@ -122,7 +130,15 @@ void ReplicationNode::flush_old_data() {
 }
 
 void ReplicationNode::carry_out(const link_effect::Stream& effect) {
-  stream_ += effect.bytes;
+  if (read_limit_) {
+    unread_ += effect.bytes;
+  } else {
+    receive(effect.bytes);
+  }
+}
+
+void ReplicationNode::receive(std::string_view bytes) {
+  stream_ += bytes;
   if (!source_->token.empty() && owner_.holds_stream(source_->token)) return;
   while (!stream_.empty() && execute_next()) owner_.on_applied(unit_);
   acknowledge_progress();

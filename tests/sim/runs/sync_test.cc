@@ -138,7 +138,7 @@ TEST(SyncReplication, ANewPrimaryDoesNotListAReplacedPrimaryAsAcceptor) {
   }
 }
 
-TEST(SyncReplication, AKilledReplicaDelaysWritersBrieflyAndASilentOneForSeconds) {
+TEST(SyncReplication, AKilledReplicaDelaysWritersBrieflyAndTheLastSilentOneForSeconds) {
   SyncStage stage(2, {.replicas_each = 2, .node_timeout = 15s});
   stage.replica.kill();
   EXPECT_TRUE(stage.write(stage.primary, 500ms));

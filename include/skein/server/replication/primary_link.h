@@ -18,6 +18,7 @@
 #include <skein/base/sync_token.h>
 #include <skein/command/node_facts.h>
 #include <skein/net/resp_client.h>
+#include <skein/replication/primary_link_acks.h>
 #include <skein/replication/primary_link_machine.h>
 #include <skein/server/process/job_thread.h>
 #include <skein/server/replication/full_sync.h>
@@ -111,7 +112,8 @@ class PrimaryLink final : public std::enable_shared_from_this<PrimaryLink>, publ
   void acknowledge();
   // This node's append-only file is on the disk up to there, or there is none: the primary is told, too.
   void on_file_kept(std::optional<ReplOffset> until);
-  // Sends an acknowledgement if the offset that counts for synchronous commits has changed.
+  // On a synchronous link, sends an acknowledgement if AckPacer finds one due. Call it at each cluster tick
+  // too.
   void acknowledge_progress();
   void on_cron(Now now);
   // In its place while the stream is not read: the primary hears from this node, and its silence does not
@@ -187,6 +189,7 @@ class PrimaryLink final : public std::enable_shared_from_this<PrimaryLink>, publ
   void execute();
   void execute_later();
   [[nodiscard]] std::optional<ReplOffset> safe_offset() const;
+  [[nodiscard]] StreamProgress progress() const;
   void tell_changes();
   void begin_session();
   void end_session();
@@ -223,7 +226,7 @@ class PrimaryLink final : public std::enable_shared_from_this<PrimaryLink>, publ
   bool was_up_ = false;
   bool has_had_data_ = false;  // of this primary, since it is followed
   bool was_writable_ = false;  // The settings have allowed local changes since the last full sync.
-  std::optional<ReplOffset> sent_safe_offset_;
+  AckPacer ack_pacer_;
   bool data_lost_ = false;  // the set is empty: what was to replace it could not be loaded
   bool was_syncing_ = false;
   bool shut_ = false;

@@ -24,6 +24,11 @@ namespace {
 constexpr int kSecondsBeforeLogging = 3;
 constexpr std::size_t kMaxNamedNodes = 6;
 constexpr std::string_view kInSyncState = "in-sync";
+constexpr std::string_view kStalledState = "stalled";
+constexpr std::string_view kStallCause = "made no progress while writes waited for it";
+constexpr std::string_view kStallFix =
+    "Check SLOWLOG GET and LATENCY LATEST there for a slow read, script or fork, and check its host and network. "
+    "It rejoins by itself, but later after each repeated stall";
 constexpr std::string_view kSyncOverride =
     "If that is impossible, run CLUSTER FAILOVER TAKEOVER on the node of the shard that has the most data. "
     "Acknowledged writes that this node lacks are then lost";
@@ -35,6 +40,7 @@ std::string_view problem_name(InSyncSet::Problem problem) {
     case InSyncSet::Problem::kRestarted: return "restarted";
     case InSyncSet::Problem::kDown: return "down";
     case InSyncSet::Problem::kDisconnected: return "disconnected";
+    case InSyncSet::Problem::kStalled: return kStalledState;
     case InSyncSet::Problem::kLagging: return "lagging";
     case InSyncSet::Problem::kSlow: return "slow";
   }
@@ -77,7 +83,8 @@ std::string_view SyncReport::state_of(const NodeId& replica) const {
   if (replica == self().id && data_.has_diverged) return "diverged";
   if (uses_.reports.sickness_of(replica) == insync::Sickness::kSlow) return "slow";
   if (!records.leads()) return "out-of-sync";
-  return uses_.in_sync.is_connected(replica) ? "lagging" : "syncing";
+  if (!uses_.in_sync.is_connected(replica)) return "syncing";
+  return uses_.in_sync.is_out_for_stall(replica) ? kStalledState : "lagging";
 }
 
 bool SyncReport::is_outside_set(NodeIndex replica) const {
@@ -120,6 +127,7 @@ SyncInfo SyncReport::info() const {
   info.record_number = record->id.number;
   info.seal_state = uses_.seal.load_error().empty() ? uses_.seal.machine().state_name() : "unreadable";
   info.replicas_in_sync = uses_.in_sync.count_replicas_in_sync();
+  info.stalls = uses_.in_sync.stalls();
   info.awaits_membership = self().is_replica() && !records.is_member();
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (index != primary && !records.is_in_shard(node.id) && (primary.is_none() || node.primary != primary))
@@ -361,6 +369,8 @@ void SyncReport::check_replicas(Findings& found) const {
          {},
          in_sync == 0 ? Severity::kWarning : Severity::kNotice});
     found.back().nodes = {node.id};
+    if (state_of(node.id) == kStalledState)
+      found.back().cure = fmt::format("It {}. {}", kStallCause, kStallFix);
     if (index != kSelf && (is_kept || !conditions_.is_unreachable(node.id)))
       found.back().cure = find_link_fault().value_or(found.back().cure);
   });
@@ -452,9 +462,10 @@ void SyncReport::log_record(Now now) {
       fmt::format("Synchronous replication: the primary is {}, and the replicas in sync are: {}",
                   name(record->primary().node), replicas.empty() ? "none" : names(replicas));
   for (const insync::Member& member : before.members) {
-    if (before.id.shard == record->id.shard && record->find(member.node) == nullptr)
-      text += fmt::format(". Removed {} ({})", name(member.node),
-                          member == before.primary() ? "the former primary" : state_of(member.node));
+    if (before.id.shard != record->id.shard || record->find(member.node) != nullptr) continue;
+    const std::string_view state = member == before.primary() ? "the former primary" : state_of(member.node);
+    text += fmt::format(". Removed {} ({})", name(member.node), state);
+    if (state == kStalledState) text += fmt::format(", which {}. {}", kStallCause, kStallFix);
   }
   say(std::move(text));
 }

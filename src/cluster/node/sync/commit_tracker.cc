@@ -13,6 +13,8 @@ constexpr milliseconds kReconnectGrace{200};
 // update() is called at every tick, so a gap longer than this means that the primary itself was stalled. The
 // excess time is not counted as replica lag.
 constexpr milliseconds kOwnStall{500};
+// The same for the time without progress, whose limit is much shorter. Ticks can be a little late.
+constexpr milliseconds kLongestTick{150};
 // A replica sends an acknowledgement at least once a second.
 constexpr milliseconds kAckSilence{1400};
 // An acknowledgement is delayed if it takes this long, and this many times as long as another replica's.
@@ -40,10 +42,17 @@ void CommitTracker::set_awaited(std::span<const Incarnation> awaited, MonoTime n
   for (const Incarnation incarnation : awaited) find_or_add(incarnation, now).is_awaited = true;
 }
 
+void CommitTracker::advance(MonoTime now) {
+  if (now <= advanced_) return;
+  const nanoseconds gap = now - std::exchange(advanced_, now);
+  for (Replica& replica : replicas_) replica.pace.on_time_passed(std::min<nanoseconds>(gap, kLongestTick));
+}
+
 void CommitTracker::update(std::span<const ReplicaAck> links, ReplOffset end, ReplOffset sealed,
-                           MonoTime now) {
+                           nanoseconds executed, MonoTime now) {
+  advance(now);
   const nanoseconds stall = take_own_stall(updated_, now, kOwnStall);
-  end_ = end;
+  const ReplOffset previous_end = std::exchange(end_, end);
   if (!inherited_) inherited_ = end;
   for (Replica& replica : replicas_) replica.is_connected = false;
   live_links_.clear();
@@ -54,6 +63,7 @@ void CommitTracker::update(std::span<const ReplicaAck> links, ReplOffset end, Re
     replica.is_connected = true;
     replica.heard = std::max(replica.heard, link.heard);
     replica.acknowledged = std::max(replica.acknowledged, std::optional(std::min(*link.offset, end)));
+    replica.pace.on_report(link);
   }
   std::erase_if(replicas_,
                 [](const Replica& replica) { return !replica.is_awaited && !replica.is_connected; });
@@ -66,13 +76,9 @@ void CommitTracker::update(std::span<const ReplicaAck> links, ReplOffset end, Re
   for (Replica& replica : replicas_) {
     if (replica.is_awaited) common = std::min(common, replica.acknowledged);
     replica.goal_since = std::min(now, replica.goal_since + stall);
-    if (replica.acknowledged < replica.goal) {
-      if (!replica.others_lag && furthest >= replica.goal) replica.others_lag = now - replica.goal_since;
-      continue;
-    }
-    replica.last_lag = now - std::exchange(replica.goal_since, now);
-    replica.goal = end;
-    note_delay(replica);
+    update_lag(replica, furthest);
+    replica.pace.update(replica.acknowledged, previous_end, end, now);
+    replica.pace.on_executed(executed, now - executed - replica.goal_since, end > replica.goal);
   }
   common = std::min(common, std::optional(sealed));
   if (common < inherited_ || common <= committed_) return;
@@ -80,6 +86,25 @@ void CommitTracker::update(std::span<const ReplicaAck> links, ReplOffset end, Re
   // Rules 1 and 2: every awaited replica has the committed and the inherited writes.
   for (const Replica& replica : replicas_)
     SKEIN_ASSERT(!replica.is_awaited || has_committed_data(replica.incarnation));
+}
+
+void CommitTracker::update_lag(Replica& replica, std::optional<ReplOffset> furthest) const {
+  if (!replica.acknowledged || *replica.acknowledged < replica.goal) {
+    if (!replica.others_lag && furthest >= replica.goal) replica.others_lag = updated_ - replica.goal_since;
+    return;
+  }
+  replica.last_lag = updated_ - std::exchange(replica.goal_since, updated_);
+  replica.goal = end_;
+  replica.pace.on_new_goal(*replica.acknowledged, end_);
+  note_delay(replica);
+}
+
+nanoseconds CommitTracker::round_trip() const {
+  nanoseconds largest{0};
+  for (const Replica& replica : replicas_) {
+    if (replica.is_awaited) largest = std::max(largest, replica.pace.round_trip());
+  }
+  return largest;
 }
 
 void CommitTracker::note_delay(Replica& replica) const {
@@ -122,6 +147,17 @@ bool CommitTracker::is_overdue(Incarnation replica, nanoseconds limit) const {
   if (found == nullptr) return false;
   if (found->acknowledged && !found->is_connected) limit = std::min<nanoseconds>(limit, kReconnectGrace);
   return updated_ - found->goal_since > limit;
+}
+
+bool CommitTracker::is_lagging(Incarnation replica, nanoseconds limit) const {
+  const Replica* found = find(replica);
+  return found != nullptr && is_overdue(replica, limit + found->pace.extra_lag(end_));
+}
+
+bool CommitTracker::is_stalled(Incarnation replica, nanoseconds limit) const {
+  const Replica* found = find(replica);
+  return found != nullptr && found->is_connected && found->pace.reports_progress() &&
+         found->pace.stalled_for(end_) > limit;
 }
 
 bool CommitTracker::keeps_up(Incarnation replica, nanoseconds limit) const {

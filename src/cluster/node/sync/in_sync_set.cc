@@ -28,13 +28,16 @@ bool contains_member(const std::vector<insync::Member>& members, const insync::M
 
 nanoseconds InSyncSet::lag_limit() const { return std::min(settings_.node_timeout / 2, kMaxMemberLag); }
 
+nanoseconds InSyncSet::stall_limit() const { return std::min<nanoseconds>(lag_limit(), insync::kStallLimit); }
+
 CommitState InSyncSet::commit(std::span<const ReplicaAck> links, std::optional<ReplOffset> end,
-                              MonoTime now) {
+                              nanoseconds executed, MonoTime now) {
   if (!self().is_primary()) return {};
   const bool lacks = lacks_replicas();
-  if (is_serving() && end) tracker_.update(links, *end, uses_.seal.machine().limit(), now);
+  if (is_serving() && end) tracker_.update(links, *end, uses_.seal.machine().limit(), executed, now);
   const insync::Record* newest = uses_.records.newest();
-  return {uses_.records.is_synchronous(), newest == nullptr ? 0 : newest->term, tracker_.committed(), lacks};
+  return {uses_.records.is_synchronous(), newest == nullptr ? 0 : newest->term, tracker_.committed(), lacks,
+          tracker_.round_trip()};
 }
 
 bool InSyncSet::refuses_clients(MonoTime now) const {
@@ -103,7 +106,9 @@ bool InSyncSet::has_lost_members() const {
   if (!is_serving() || tracked_term_ != uses_.records.record()->term) return false;
   const auto replicas = std::span(uses_.records.record()->members).subspan(1);
   return !replicas.empty() && std::ranges::all_of(replicas, [&](const insync::Member& member) {
-    return tracker_.is_unheard(member.incarnation, lag_limit() / 4);
+    // The check of rule H3 must have begun when the member is due for removal.
+    return tracker_.is_unheard(member.incarnation, lag_limit() / 4) ||
+           (tracker_.is_stalled(member.incarnation, stall_limit() / 2) && is_dispensable(member));
   });
 }
 
@@ -115,6 +120,47 @@ bool InSyncSet::awaits_replica() const {
 }
 
 InSyncSet::Problem InSyncSet::failure_of(const insync::Member& member) const {
+  const Problem failure = failure_at_lag_limit(member);
+  return failure == Problem::kNone && is_serving() &&
+                 tracker_.is_stalled(member.incarnation, stall_limit()) && is_dispensable(member)
+             ? Problem::kStalled
+             : failure;
+}
+
+// Returns whether the short stall limit applies to the replica. It does not if min-sync-replicas needs the
+// member, because writes would then be refused instead of resuming, or if it is the last one on another host
+// (rule H8). Members that have begun to stall too do not count as remaining.
+bool InSyncSet::is_dispensable(const insync::Member& member) const {
+  const insync::Record& record = *uses_.records.record();
+  if (!record.has(member)) return true;
+  const HostNames hosts(topology_, health_);
+  const auto is_remote = [&](const insync::Member& one) {
+    const NodeIndex index = topology_.find(one.node);
+    return !index.is_none() && hosts.of(index) != hosts.of(kSelf);
+  };
+  std::size_t remaining = 0;
+  bool is_last_remote = is_remote(member);
+  for (const insync::Member& other : std::span(record.members).subspan(1)) {
+    if (other == member || failure_at_lag_limit(other) != Problem::kNone ||
+        tracker_.is_stalled(other.incarnation, stall_limit() / 2))
+      continue;
+    ++remaining;
+    if (is_remote(other) && could_take_over(other)) is_last_remote = false;
+  }
+  return !is_last_remote && remaining >= settings_.min_sync_replicas;
+}
+
+bool InSyncSet::is_out_for_stall(const NodeId& replica) const {
+  const auto& status = std::as_const(uses_.reports).peer(replica).status;
+  if (!status) return false;
+  const auto penalty = penalties_.find(replica);
+  return tracker_.is_stalled(status->incarnation, stall_limit()) ||
+         (penalty != penalties_.end() && penalty->second.incarnation == status->incarnation &&
+          penalty->second.cause == Problem::kStalled &&
+          shared_.last_tick < penalty->second.backoff.retry_at());
+}
+
+InSyncSet::Problem InSyncSet::failure_at_lag_limit(const insync::Member& member) const {
   const NodeIndex index = topology_.find(member.node);
   if (index.is_none()) return Problem::kForgotten;
   if (uses_.records.has_restarted(member)) return Problem::kRestarted;
@@ -125,7 +171,11 @@ InSyncSet::Problem InSyncSet::failure_of(const insync::Member& member) const {
     return Problem::kDown;
   if (has_link ? topology_.node(index).has_failed() : conditions_.is_unreachable(member.node))
     return Problem::kDown;
-  if (!is_serving() || !tracker_.is_overdue(member.incarnation, lag_limit())) return Problem::kNone;
+  if (!is_serving()) return Problem::kNone;
+  if (tracker_.is_stalled(member.incarnation, lag_limit())) return Problem::kStalled;
+  if (!tracker_.is_lagging(member.incarnation, lag_limit())) return Problem::kNone;
+  // Both limits end at about the same time for a replica that has stopped.
+  if (tracker_.is_stalled(member.incarnation, stall_limit())) return Problem::kStalled;
   return has_link ? Problem::kLagging : Problem::kDisconnected;
 }
 
@@ -198,6 +248,7 @@ void InSyncSet::update(Now now) {
     uses_.proposals.update(now);
   }
   follow_record(now.mono);
+  tracker_.advance(now.mono);
   uses_.path_check.update(find_last_remote_member(), now);
   if (!records.leads()) return;
 
@@ -254,6 +305,8 @@ void InSyncSet::follow_record(MonoTime now) {
   if (record != nullptr && std::exchange(seen_record_, record->id) != record->id) {
     proposed_.clear();
     remove_at_.reset();
+    for (const insync::Member& member : std::exchange(removed_for_stall_, {}))
+      stalls_ += record->has(member) ? 0 : 1;
   }
   if (is_serving()) served_at_ = now;
   // Restart commit tracking when the term changes. A primary that the shard record has replaced (a fenced
@@ -301,12 +354,14 @@ void InSyncSet::find_joiners(MonoTime now) {
   });
 }
 
-// Extends the backoff before a lagging replica may rejoin the in-sync set, because writes stall each time
-// that the replica falls behind.
+// Extends the backoff before a stalled or lagging replica may rejoin the in-sync set, because writes stall
+// each time that the replica falls behind.
 void InSyncSet::delay_rejoin(const insync::Member& member, MonoTime now) {
-  if (problem_of(member) < Problem::kLagging) return;
+  const Problem problem = problem_of(member);
+  if (problem < Problem::kStalled) return;
   Penalty& penalty = penalties_[member.node];
   penalty.incarnation = member.incarnation;
+  penalty.cause = problem;
   if (now >= penalty.backoff.retry_at()) penalty.backoff.on_failure(now);
 }
 
@@ -364,9 +419,7 @@ std::optional<PathCheck::Suspect> InSyncSet::find_last_remote_member() const {
   std::optional<PathCheck::Suspect> last;
   Problem mildest = Problem::kNone;
   for (const insync::Member& member : replicas) {
-    if (!may_catch_up(member) || hosts.of(topology_.find(member.node)) == hosts.of(kSelf)) continue;
-    // A member that is sick itself would not take over, so keeping it would only stop writes.
-    if (uses_.reports.sickness_of(member.node) >= insync::Sickness::kCannotSave) continue;
+    if (!could_take_over(member) || hosts.of(topology_.find(member.node)) == hosts.of(kSelf)) continue;
     if (!is_troubled(member)) return std::nullopt;
     const Problem problem = failure_of(member);
     const Problem rank = problem == Problem::kNone ? Problem::kLagging : problem;
@@ -375,6 +428,12 @@ std::optional<PathCheck::Suspect> InSyncSet::find_last_remote_member() const {
     last = {member.node, problem != Problem::kNone};
   }
   return last;
+}
+
+// A member that is sick itself would not take over, so keeping it would only stop writes.
+bool InSyncSet::could_take_over(const insync::Member& member) const {
+  if (uses_.reports.sickness_of(member.node) >= insync::Sickness::kCannotSave) return false;
+  return may_catch_up(member);
 }
 
 // A new primary serves no read until its members have the data that it has inherited (rule 2). Rule H5 does
@@ -492,8 +551,11 @@ void InSyncSet::confirm_changes(Now now) {
     }
   }
   if (is_doubtful && now.mono < *remove_at_) return;
+  removed_for_stall_.clear();
   for (const insync::Member& member : record.members) {
-    if (!next.has(member)) delay_rejoin(member, now.mono);
+    if (next.has(member)) continue;
+    delay_rejoin(member, now.mono);
+    if (problem_of(member) == Problem::kStalled) removed_for_stall_.push_back(member);
   }
   track_proposed(next);
   uses_.proposals.confirm(std::move(next), now);

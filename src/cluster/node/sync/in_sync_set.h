@@ -38,7 +38,16 @@ class InSyncSet final : public Part {
     PathCheck& path_check;
   };
   // Why a replica is, or should be, outside the in-sync set. The more serious problems come first.
-  enum class Problem : std::uint8_t { kNone, kForgotten, kRestarted, kDown, kDisconnected, kLagging, kSlow };
+  enum class Problem : std::uint8_t {
+    kNone,
+    kForgotten,
+    kRestarted,
+    kDown,
+    kDisconnected,
+    kStalled,  // It makes no progress.
+    kLagging,  // It has left a write unacknowledged for too long.
+    kSlow
+  };
 
   InSyncSet(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -48,7 +57,7 @@ class InSyncSet final : public Part {
   bool on_command() { return !std::exchange(has_commands_, true) && is_serving() && !tracker_.committed(); }
   void on_read_refused() { has_refused_read_ = true; }
   [[nodiscard]] CommitState commit(std::span<const ReplicaAck> links, std::optional<ReplOffset> end,
-                                   MonoTime now);
+                                   nanoseconds executed, MonoTime now);
 
   // Returns whether this primary must refuse clients because the shard record no longer names it as the
   // primary. If it was serving until just now, commands first wait for the election of its
@@ -81,6 +90,10 @@ class InSyncSet final : public Part {
   [[nodiscard]] bool has_only_closed_successors() const;
   [[nodiscard]] Problem problem_of(const insync::Member& member) const;
   [[nodiscard]] bool is_connected(const NodeId& replica) const;
+  // Returns whether this replica, which is not a member, is stalled or is waiting to rejoin after a stall.
+  [[nodiscard]] bool is_out_for_stall(const NodeId& replica) const;
+  // Returns how often this process has removed a stalled member.
+  [[nodiscard]] std::uint64_t stalls() const { return stalls_; }
   [[nodiscard]] std::size_t count_replicas_in_sync() const;
   [[nodiscard]] bool lacks_replicas() const;
   // Returns whether this primary has members, and hears none of them on a replication link.
@@ -97,10 +110,12 @@ class InSyncSet final : public Part {
   struct Penalty {
     Backoff backoff{seconds{1}, seconds{16}};
     insync::Incarnation incarnation = 0;
+    Problem cause = Problem::kNone;
   };
 
   [[nodiscard]] bool is_serving() const { return uses_.records.leads() && self().is_primary(); }
   [[nodiscard]] nanoseconds lag_limit() const;
+  [[nodiscard]] nanoseconds stall_limit() const;
   [[nodiscard]] bool should_start(MonoTime now) const;
   [[nodiscard]] bool is_first_record_known(MonoTime now) const;
   // A cluster with `cluster-quorum nodes` keeps all of its shards synchronous.
@@ -110,6 +125,9 @@ class InSyncSet final : public Part {
            uses_.quorum.is_wanted();
   }
   [[nodiscard]] Problem failure_of(const insync::Member& member) const;
+  [[nodiscard]] Problem failure_at_lag_limit(const insync::Member& member) const;
+  [[nodiscard]] bool is_dispensable(const insync::Member& member) const;
+  [[nodiscard]] bool could_take_over(const insync::Member& member) const;
   [[nodiscard]] bool can_do_without(const insync::Member& slow) const;
   [[nodiscard]] std::optional<PathCheck::Suspect> find_last_remote_member() const;
   [[nodiscard]] bool blocks_reads(const insync::Member& member) const;
@@ -142,6 +160,8 @@ class InSyncSet final : public Part {
   std::vector<insync::Member> proposed_;
   std::vector<insync::Incarnation> awaited_;
   std::map<NodeId, Penalty> penalties_;
+  std::vector<insync::Member> removed_for_stall_;  // By the proposal that is under way.
+  std::uint64_t stalls_ = 0;
   // When a member that may still catch up can be removed. It is set once per record, when the promises
   // arrive.
   std::optional<MonoTime> remove_at_;

@@ -18,10 +18,10 @@ CommitProgress SyncCommit::progress() const {
   return progress_at(parts_.stream.end() + (parts_.keyspace.context().owed.removals.empty() ? 0 : 1));
 }
 
-void SyncCommit::update(MonoTime now) {
+void SyncCommit::update(MonoTime now, nanoseconds executed) {
   links_.clear();
   const auto end = parts_.read_links(links_) ? std::nullopt : std::optional(parts_.stream.end());
-  if (apply(node_->sync.commit(links_, end, now), !end, in_script())) parts_.lease.update_clients();
+  if (apply(node_->sync.commit(links_, end, executed, now), !end, in_script())) parts_.lease.update_clients();
 }
 
 void SyncCommit::on_cluster_input() {
@@ -62,9 +62,19 @@ void SyncCommit::drop_overdue(MonoTime since) {
   report_dropped(expired.size(), "the replicas have not acknowledged within twice the node timeout");
 }
 
+// Returns the length of this event loop iteration if it has added to the stream, and otherwise zero. A script
+// that yields is propagated when it ends, so all of its iterations count then.
+nanoseconds SyncCommit::take_execution_time(MonoTime now) {
+  busy_for_ += now - std::max(parts_.facts.now.mono, std::exchange(turn_ended_, now));
+  if (in_script()) return {};
+  const nanoseconds busy = std::exchange(busy_for_, {});
+  return std::exchange(timed_until_, parts_.stream.end()) == parts_.stream.end() ? nanoseconds{0} : busy;
+}
+
 void SyncCommit::on_end_of_turn() {
   reads_.on_propagated(parts_.stream.end());
-  update(parts_.facts.now.mono);
+  const MonoTime now = read_boot_clock();
+  update(now, take_execution_time(now));
   if (is_on() && state().offset) parts_.turns.on_committed(Commit::kInSyncSet, *state().offset);
 }
 

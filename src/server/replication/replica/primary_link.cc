@@ -25,7 +25,7 @@ constexpr microseconds kSlice{1000};
 // A primary that does not read is told nothing more: acknowledgements replace each other.
 constexpr std::size_t kMaxUnsent = 64 * 1024;
 constexpr std::size_t kUsualAckBytes = 128;
-constexpr std::size_t kMostAckWords = 11;
+constexpr std::size_t kMostAckWords = 13;
 
 std::string name_of(const std::string& host, std::uint16_t port) { return fmt::format("{}:{}", host, port); }
 
@@ -150,9 +150,17 @@ std::optional<ReplOffset> PrimaryLink::safe_offset() const {
   return file_kept_ == kNothingKept ? std::nullopt : std::min(file_kept_, std::optional(end));
 }
 
+StreamProgress PrimaryLink::progress() const {
+  const ReplOffset end = parts_.log.end();
+  return {.received = end + static_cast<std::int64_t>(stream_.pending()),
+          .applied = end,
+          .safe = safe_offset()};
+}
+
 // The primary's clients are waiting, so a member does not wait to be asked.
 void PrimaryLink::acknowledge_progress() {
-  if (!token().empty() && safe_offset() != sent_safe_offset_) acknowledge();
+  if (!token().empty() && link_.acknowledges() && ack_pacer_.is_due(progress(), read_boot_clock()))
+    acknowledge();
 }
 
 void PrimaryLink::leave_in_sync_set() {
@@ -181,9 +189,11 @@ void PrimaryLink::acknowledge() {
     words.insert(words.end(), {"FACK", kept});
     owes_kept_ = *file_kept_ < end ? std::optional(end) : std::nullopt;
   }
-  sent_safe_offset_ = safe_offset();
-  const Digits safe(sent_safe_offset_.value_or(end).value);
-  if (sent_safe_offset_) words.insert(words.end(), {"SACK", safe});
+  const StreamProgress reported = progress();
+  ack_pacer_.on_sent(reported, read_boot_clock());
+  const Digits safe(reported.safe.value_or(end).value);
+  const Digits received(reported.received.value);
+  if (reported.safe) words.insert(words.end(), {"SACK", safe, "RECV", received});
   // A Skein as our primary writes nothing that our own replicas cannot hold. Others pass the words over.
   const PeerAge oldest = parts_.facts.oldest_replica;
   const std::string told = holds_field_expiries(oldest)

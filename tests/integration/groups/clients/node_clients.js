@@ -12,10 +12,10 @@ function connect() {
     const Redis = require(library);
     return new Redis({
       name: 'mymaster', sentinels, password,
-      sentinelCommandTimeout: 500, connectTimeout: 1000, socketTimeout: 2000,
+      sentinelCommandTimeout: 500, connectTimeout: 1000, socketTimeout: 5000,
     }).on('error', report);
   }
-  const options = { pingInterval: 500, socket: { connectTimeout: 1000, socketTimeout: 2000 } };
+  const options = { pingInterval: 500, socket: { connectTimeout: 1000, socketTimeout: 5000 } };
   return require(library).createSentinel({
     name: 'mymaster', sentinelRootNodes: sentinels,
     sentinelClientOptions: options, nodeClientOptions: { ...options, password },

@@ -12,7 +12,7 @@ from redis.sentinel import Sentinel
 
 sentinels = [(each["host"], each["port"]) for each in json.loads(os.environ["SENTINELS"])]
 discovery = Sentinel(sentinels, sentinel_kwargs={"socket_timeout": 0.5, "retry": Retry(NoBackoff(), 0)})
-client = discovery.master_for("mymaster", socket_timeout=2, retry=Retry(NoBackoff(), 0), password=os.environ["PASSWORD"])
+client = discovery.master_for("mymaster", socket_timeout=5, retry=Retry(NoBackoff(), 0), password=os.environ["PASSWORD"])
 while True:
     try:
         client.incr("redis-py")

@@ -3,7 +3,7 @@ require "json"
 require "redis"
 
 sentinels = JSON.parse(ENV["SENTINELS"], symbolize_names: true)
-client = Redis.new(url: "redis://mymaster", sentinels: sentinels, timeout: 1, password: ENV["PASSWORD"])
+client = Redis.new(url: "redis://mymaster", sentinels: sentinels, timeout: 5, password: ENV["PASSWORD"])
 loop do
   begin
     client.incr("redis-rb")

@@ -27,8 +27,10 @@ class SyncControl {
   // Reports the links that have a token and the end of this node's stream, and returns how far replies may
   // go. `end` is unset while the server still replicates from another node. Call it after every other input,
   // before clients are served again, and whenever an argument changes. It has no effects to take.
+  // `executed` is the time that the server has spent on the writes up to `end`, unless it was reported
+  // before.
   [[nodiscard]] CommitState commit(std::span<const ReplicaAck> links, std::optional<ReplOffset> end,
-                                   MonoTime now);
+                                   nanoseconds executed, MonoTime now);
   // Returns the status of the read lease. Any input can change it.
   [[nodiscard]] ReadLeaseStatus read_lease() const;
   // Decides about a command that uses the data and had arrived by `arrived`. After kWait, take the effects,

@@ -20,6 +20,10 @@ struct ReplicaAck {
   // The last offset acknowledged on this link. It is unset until the replica has finished its sync.
   std::optional<ReplOffset> offset;
   MonoTime heard = MonoTime::max();  // When the replica last sent an acknowledgement.
+  // How much of the stream the replica has applied, and how much it has received. Neither counts for commits.
+  // Release 0.4.0 and earlier do not report `received`.
+  ReplOffset applied{};
+  std::optional<ReplOffset> received{};
 };
 
 struct CommitState {
@@ -35,6 +39,9 @@ struct CommitState {
   // Fewer than min-sync-replicas are in sync. All writes, and reads of keys whose last change the replicas
   // have not acknowledged, get NOREPLICAS. This can be true while `is_on` is false.
   bool lacks_replicas = false;
+  // The largest usual round trip of the replicas that commits wait for. It leaves out the time that writes
+  // spend in a queue, is at most 500 ms, and is zero until it has been measured.
+  nanoseconds round_trip{0};
 };
 
 struct ReadLeaseStatus {
@@ -83,6 +90,7 @@ struct SyncInfo {
   State state = State::kOff;
   std::uint64_t record_number = 0;
   std::size_t replicas_in_sync = 0;
+  std::uint64_t stalls = 0;        // How often this process has removed a stalled replica.
   std::size_t unready_nodes = 0;   // Nodes that have sync-replication off or do not support it.
   bool awaits_membership = false;  // This node is a replica that is not in its shard's in-sync set.
   std::vector<Node> nodes;

@@ -9,6 +9,7 @@
 #include <skein/base/time.h>
 #include <skein/cluster/node/shard_record/record.h>
 #include <skein/cluster/node/sync/commit.h>
+#include <skein/cluster/node/sync/link_pace.h>
 
 namespace skein::insync {
 
@@ -22,13 +23,19 @@ class CommitTracker {
   void set_awaited(std::span<const Incarnation> awaited, MonoTime now);
   // Recomputes the commit offset and each replica's lag. `end` is the primary's replication offset. Its value
   // in the first call marks the end of the inherited data, which the node had when it became the primary.
-  // The commit offset does not pass `sealed`, the limit that the primary's own seal sets.
-  void update(std::span<const ReplicaAck> links, ReplOffset end, ReplOffset sealed, MonoTime now);
+  // The commit offset does not pass `sealed`, the limit that the primary's own seal sets. `executed` is the
+  // time that the primary has spent on the latest writes.
+  void update(std::span<const ReplicaAck> links, ReplOffset end, ReplOffset sealed, nanoseconds executed,
+              MonoTime now);
+  // Advances only the time for which replicas have made no progress. update() does that too.
+  void advance(MonoTime now);
 
   // Returns the commit offset, or nullopt until the awaited replicas have all the data that this node had
   // when it became the primary (rule 2).
   [[nodiscard]] std::optional<ReplOffset> committed() const { return committed_; }
   [[nodiscard]] bool is_all_committed() const { return committed_ == end_; }
+  // Returns the largest usual round trip of the awaited replicas.
+  [[nodiscard]] nanoseconds round_trip() const;
 
   // Returns whether the replica has a link on which it has finished its sync.
   [[nodiscard]] bool is_connected(Incarnation replica) const;
@@ -37,6 +44,11 @@ class CommitTracker {
   // Returns whether the replica has left a write unacknowledged for longer than `limit`. A shorter limit
   // applies if the replica's link has closed.
   [[nodiscard]] bool is_overdue(Incarnation replica, nanoseconds limit) const;
+  // The same, but a connected replica gets extra time for slow or large writes, and for its round trip.
+  [[nodiscard]] bool is_lagging(Incarnation replica, nanoseconds limit) const;
+  // Returns whether a connected replica lacks a write, and has made no progress for longer than `limit` and
+  // such extra time. It is false for a replica that does not report its progress.
+  [[nodiscard]] bool is_stalled(Incarnation replica, nanoseconds limit) const;
   // Returns whether the replica's link has closed or is silent, or it is overdue by `limit`.
   [[nodiscard]] bool is_unheard(Incarnation replica, nanoseconds limit) const;
   // Returns whether the replica has been much slower than another for some time (rule H4).
@@ -62,8 +74,10 @@ class CommitTracker {
     nanoseconds delays{0};                    // The recent waits for this replica alone.
     MonoTime delayed_at{};
     bool is_slow = false;
+    LinkPace pace{};
   };
 
+  void update_lag(Replica& replica, std::optional<ReplOffset> furthest) const;
   void note_delay(Replica& replica) const;
   Replica& find_or_add(Incarnation incarnation, MonoTime now);
   [[nodiscard]] const Replica* find(Incarnation incarnation) const;
@@ -75,6 +89,7 @@ class CommitTracker {
   std::optional<ReplOffset> committed_;
   ReplOffset end_;
   MonoTime updated_{};
+  MonoTime advanced_{};
 };
 
 }  // namespace skein::insync

@@ -51,7 +51,8 @@ class SyncCommit final : private CommitSource, public CommitMachine {
   void drop_all() override;
   void drop_overdue(MonoTime since) override;
   [[nodiscard]] bool in_script() const { return parts_.keyspace.context().rules.is_call_suspended; }
-  void update(MonoTime now);
+  void update(MonoTime now, nanoseconds executed = {});
+  [[nodiscard]] nanoseconds take_execution_time(MonoTime now);
   void settle_claim_holds(MonoTime now);
   void report_dropped(std::size_t clients, std::string_view why);
 
@@ -60,6 +61,11 @@ class SyncCommit final : private CommitSource, public CommitMachine {
   ReplyGate& gate_ = parts_.turns.gate();
   UncommittedReads& reads_ = gate_.keys(Commit::kInSyncSet);
   std::vector<ReplicaAck> links_;
+  // When the last event loop iteration ended, the length of the iterations since the last one outside a
+  // script, and the end of the stream after that one.
+  MonoTime turn_ended_{};
+  nanoseconds busy_for_{0};
+  ReplOffset timed_until_;
   std::uint64_t dropped_clients_ = 0;
 };
 
