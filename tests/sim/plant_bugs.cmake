@@ -429,6 +429,9 @@ plant(cluster/node/state/node_quorum.cc
 plant(cluster/node/state/node_quorum.cc
   [[= any_wants_nodes &&]]
   [[= any_wants_nodes && (has_setting || !sim::planted.switch_back_alone) &&]])
+plant(cluster/node/state/node_quorum.cc
+  [=[= holds_claims_ && knows]=]
+  [=[= !sim::planted.end_series_beside_claim && holds_claims_ && knows]=])
 
 # Stalled members.
 plant(cluster/node/sync/in_sync_set.cc

@@ -181,6 +181,7 @@ struct PlantedBugs {
   bool fail_without_acceptors = false;
   bool switch_alone = false;
   bool switch_back_alone = false;
+  bool end_series_beside_claim = false;  // turns a shard asynchronous while another has a claim
 
   // These bugs break the rules of docs/internals/seal.md and of clean stops.
   bool commit_before_seal = false;

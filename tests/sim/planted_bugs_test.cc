@@ -582,6 +582,7 @@ TEST(PlantedQuorumBug, EachOmittedRuleIsCaught) {
       {&PlantedBugs::fail_without_acceptors, "one_link_is_cut", "FAIL without a quorum"},
       {&PlantedBugs::switch_alone, "quorum_switches_only_unanimously", "before every node"},
       {&PlantedBugs::switch_back_alone, "quorum_switches_only_unanimously", "before every node"},
+      {&PlantedBugs::end_series_beside_claim, "both_settings_are_turned_off", "beside one with a claim"},
   };
   for (const auto& [bug, name, expected] : omissions) {
     const auto scenario = std::ranges::find(quorum_scenarios(), name, &SyncScenario::name);

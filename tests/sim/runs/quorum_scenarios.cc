@@ -184,6 +184,29 @@ void quorum_switches_only_unanimously(SyncStage& stage) {
   }
 }
 
+// The first shard cannot switch back, because its primary does not hear one node. If the other shards became
+// asynchronous, the second primary could renew its write lease with the first, after both had been replaced.
+void both_settings_are_turned_off(SyncStage& stage) {
+  const auto set_sync_replication = [&](bool is_on) {
+    for (const auto& host : stage.sim.hosts())
+      host->configure([is_on](NodeSettings& settings) { settings.sync_replication = is_on; });
+  };
+  const auto count_synchronous = [&] {
+    return std::ranges::count_if(stage.sim.hosts(),
+                                 [](const auto& host) { return host->node().sync.shard_record()->is_on; });
+  };
+  stage.sim.cut(stage.primary.id(), HostId{5});
+  for (const auto& host : stage.sim.hosts()) set_quorum(*host, ClusterQuorum::kPrimaries);
+  set_sync_replication(false);
+  stage.sim.run_for(4s);
+  demand(stage, stage.primary.node().views.quorum_info().uses_nodes, "the scenario has missed a step");
+  demand(stage, count_synchronous() == 6, "an asynchronous shard runs beside one with a claim");
+  stage.sim.heal();
+  demand(stage, stage.sim.run_until([&] { return count_synchronous() == 0; }, 20s),
+         "the shards stay synchronous");
+  set_sync_replication(true);
+}
+
 ClusterShape voting(ClusterShape shape) {
   shape.quorum = ClusterQuorum::kNodes;
   shape.has_all_slots = false;
@@ -208,6 +231,7 @@ std::span<const SyncScenario> quorum_scenarios() {
       {"one_link_is_cut", voting({.primaries = 1, .replicas_each = 2}), one_link_is_cut},
       {"acceptors_fail_in_turn", voting({.primaries = 1, .replicas_each = 5}), acceptors_fail_in_turn},
       {"quorum_switches_only_unanimously", voting({}), quorum_switches_only_unanimously},
+      {"both_settings_are_turned_off", voting({}), both_settings_are_turned_off},
   };
   return kScenarios;
 }

@@ -74,7 +74,9 @@ void SyncReport::check_quorum_setting(Findings& found) const {
                    others.empty() ? "Not every shard has switched yet"
                                   : "These nodes have not reported the same value: " + names(others)),
        others.empty()
-           ? "A shard switches by itself once all shards are synchronous and its primary serves. Start the nodes that are down"
+           ? (wants_nodes
+                  ? "A shard switches by itself once all shards are synchronous and its primary serves. Start the nodes that are down"
+                  : "A shard switches by itself once its primary serves and has heard the value from every node. Until all have switched, every shard stays synchronous. Start the nodes that are down, and check the links between all nodes")
            : "Give every node the same value with CONFIG SET cluster-quorum and CONFIG REWRITE. Upgrade older nodes first, and start those that are down, or CLUSTER FORGET those whose data is lost for good",
        {},
        wants_nodes ? Severity::kWarning : Severity::kNotice});

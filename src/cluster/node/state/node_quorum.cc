@@ -30,6 +30,16 @@ const insync::Record* NodeQuorum::find_record_with_claim() const {
   return found;
 }
 
+bool NodeQuorum::knows_claim_with_slots() const {
+  bool knows = false;
+  topology_.for_each_node([&](NodeIndex, const Node& node) {
+    const insync::ShardState* state =
+        node.is_voter() ? uses_.records.find(uses_.records.shard_of(node.id)) : nullptr;
+    knows = knows || (state != nullptr && state->has_claim());
+  });
+  return knows;
+}
+
 const insync::Record* NodeQuorum::record() const {
   if (!holds_claims_ || uses_.records.mode() == FailoverMode::kRecord) return find_record_with_claim();
   const bool shard_has_slots = topology_.node(self().primary.is_none() ? kSelf : self().primary).is_voter();
@@ -70,6 +80,7 @@ void NodeQuorum::update() {
   const bool has_changed = std::exchange(seen_stamp_, stamp) != stamp;
   if (has_changed) {
     holds_claims_ = uses_.records.holds_claims();
+    is_used_by_a_shard_ = holds_claims_ && knows_claim_with_slots();
     update_wanted();
     if (answers_.size() > topology_.node_count())
       std::erase_if(answers_, [&](const auto& entry) { return topology_.find(entry.first).is_none(); });

@@ -45,6 +45,9 @@ class NodeQuorum final : public Part {
 
   // Returns whether this node's shard should have a claim in its record.
   [[nodiscard]] bool is_wanted() const { return is_wanted_; }
+  // Returns whether a shard with slots has a claim in its record, or in a proposal that this node has
+  // accepted.
+  [[nodiscard]] bool is_used_by_a_shard() const { return is_used_by_a_shard_; }
   // Returns whether every node has `primaries`, and every shard with slots uses it.
   [[nodiscard]] bool is_retired() const { return is_retired_; }
   // Returns the known nodes that have not reported this value of cluster-quorum.
@@ -64,6 +67,7 @@ class NodeQuorum final : public Part {
   [[nodiscard]] std::uint64_t timeout_ticks() const;
   [[nodiscard]] std::uint64_t counts_until(const NodeId& node) const;
   [[nodiscard]] bool can_vote(NodeIndex index) const;
+  [[nodiscard]] bool knows_claim_with_slots() const;
   void update_cut_off();
   void update_wanted();
 
@@ -78,6 +82,7 @@ class NodeQuorum final : public Part {
   bool holds_claims_ = false;
   bool is_cut_off_ = false;
   bool is_wanted_ = false;
+  bool is_used_by_a_shard_ = false;
   bool is_retired_ = false;
   std::string refused_peer_;
   MonoTime refused_at_{};

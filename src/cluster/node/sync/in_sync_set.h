@@ -118,11 +118,12 @@ class InSyncSet final : public Part {
   [[nodiscard]] nanoseconds stall_limit() const;
   [[nodiscard]] bool should_start(MonoTime now) const;
   [[nodiscard]] bool is_first_record_known(MonoTime now) const;
-  // A cluster with `cluster-quorum nodes` keeps all of its shards synchronous.
+  // While any shard with slots uses `cluster-quorum nodes`, all shards stay synchronous. Such a shard
+  // replaces its primary without an election, so a majority of the primaries does not protect a write lease.
   [[nodiscard]] bool wants_sync() const {
     if (settings_.is_group()) return !shared_.wants_dissolution && uses_.records.find_dissolver().is_none();
     return settings_.sync_replication || uses_.records.mode() == FailoverMode::kRecord ||
-           uses_.quorum.is_wanted();
+           uses_.quorum.is_wanted() || uses_.quorum.is_used_by_a_shard();
   }
   [[nodiscard]] Problem failure_of(const insync::Member& member) const;
   [[nodiscard]] Problem failure_at_lag_limit(const insync::Member& member) const;
