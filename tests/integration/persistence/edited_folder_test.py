@@ -145,6 +145,26 @@ class EditedAofTest(unittest.TestCase):
                     left = {path.name: path.read_bytes() for path in folder.iterdir()}
                     self.assertEqual({file: left[file] for file in whole}, whole | changes)
 
+    def test_an_emptied_base_is_refused_until_the_manifest_is_edited(self):
+        server = self.start_and_load(self.server(aof_use_rdb_preamble="no"))
+        self.fill(server)
+        server.ask("BGREWRITEAOF")
+        server.wait_rewritten()
+        server.ask("SET", "last", "1")
+        server.terminate()
+        [base] = self.aof_directory(server).glob("*.base.aof")
+        manifest = self.aof_directory(server) / "appendonly.aof.manifest"
+        base.write_bytes(b"")
+        self.assertIn(f"{base.name} is empty", self.failed_startup_log(server))
+        code, text = self.fix(server)
+        self.assertEqual((1, True), (code, f"{base.name} is empty" in text), text)
+        with Server() as target:
+            done = subprocess.run([server_binary(), "--restore", target.address, manifest], capture_output=True, text=True, timeout=60)
+            self.assertIn(f"{base.name} is empty", done.stdout + done.stderr)
+            self.assertEqual((1, 0), (done.returncode, target.ask("DBSIZE")))
+        manifest.write_text(re.sub(r"(?m)^#.*\n", "", manifest.read_text()))
+        self.assertEqual(1, self.start_and_load(server).ask("DBSIZE"))
+
     def test_fix_keeps_all_readable_commands(self):
         server = self.server()
         self.start_and_load(server)

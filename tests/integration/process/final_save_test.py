@@ -57,6 +57,7 @@ class FinalSave(SyncTest):
                 wait_info(self.primary, blocked_clients=1)
                 self.check_release(self.primary)
                 self.assertRegex(writer.read_until_closed(), rb"^-(MOVED|UNBLOCKED) [^\r]*\r\n$")
+                self.replica.ask("CONFIG", "SET", "min-sync-replicas", 0)
                 wait_reply(self.replica, "GET key", b"$1\r\n1\r\n")
 
     def test_a_group_primary_closes_its_discovery_port_too(self):
