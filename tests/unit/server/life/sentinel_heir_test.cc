@@ -134,7 +134,9 @@ TEST_F(LeavingToAnHeir, WhereTheEndFailsAfterAllItFollowsItsHeir) {
   answer_up_to_failover(kOk);
   name_heir();
   EXPECT_TRUE(holds(stopper.await(), "The final RDB snapshot could not be saved"));
-  EXPECT_TRUE(holds(writer.await(), "-READONLY"));
+  EXPECT_EQ(writer.await(), "");
+  EXPECT_TRUE(writer.is_closed()) << "clients are disconnected before the save";
+  EXPECT_TRUE(holds(say("SET b 2"), "-READONLY"));
   EXPECT_EQ(next_request(replica_), "PING");
   EXPECT_FALSE(fs::exists(write_fence()));
 }
