@@ -85,8 +85,10 @@ constexpr std::uint64_t power_of_x(int n) {
 // reflected numbers comes out one power too high, which the constants make up for.
 template <int kBits>
 [[gnu::target("pclmul,sse4.1")]] inline __m128i moved_by(__m128i lane) {
-  const __m128i factors = _mm_set_epi64x(static_cast<long long>(power_of_x(kBits - 1)),
-                                         static_cast<long long>(power_of_x(kBits + 63)));
+  // Without constexpr, an unoptimized build would compute these for every 16 bytes.
+  constexpr auto kHigh = static_cast<long long>(power_of_x(kBits - 1));
+  constexpr auto kLow = static_cast<long long>(power_of_x(kBits + 63));
+  const __m128i factors = _mm_set_epi64x(kHigh, kLow);
   return _mm_xor_si128(_mm_clmulepi64_si128(lane, factors, 0x00), _mm_clmulepi64_si128(lane, factors, 0x11));
 }
 
