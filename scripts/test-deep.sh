@@ -146,6 +146,7 @@ deep_faults() {
   run_unskipped fault_runner/run.py guarantee
   run_unskipped fault_runner/run.py sick
   run_unskipped fault_runner/run.py lossy
+  run_unskipped fault_runner/run.py overload
   build_release 55edf33c
   SKEIN_PREVIOUS=$root/build/releases/55edf33c/skein-server run_unskipped fault_runner/run.py random
 }

@@ -2,8 +2,8 @@
 
 from functools import partial
 
-from .requirements import AOF, BUS, CLUSTER, FILES, SICK_HOST_RULE, SKEIN
-from .steps import failovers, hosts, migrations, network, nodes, restarts, shards, sickness
+from .requirements import AOF, BUS, CLUSTER, FILES, NO_FILES, SICK_HOST_RULE, SKEIN
+from .steps import failovers, hosts, migrations, network, nodes, overload, restarts, shards, sickness
 from .trial import Step
 
 # With an AOF, a synchronous shard must lose nothing in any of these.
@@ -68,6 +68,13 @@ SICK_HOSTS = {f"sick-{name}": step._replace(needs=[SICK_HOST_RULE, *step.needs],
     "script": Step(sickness.run_endless_script),
 }.items()}
 
+# The disks are too small for an AOF of these loads.
+OVERLOADS = {f"overload-{name}": Step(run, [SKEIN, SICK_HOST_RULE, NO_FILES], adds_keys=True, spreads_primaries=True) for name, run in {
+    "slow-replicas": overload.slow_replicas,
+    "slow-link": overload.slow_link,
+    "large-values": overload.burst_of_large_values,
+}.items()}
+
 FAILOVERS = {
     "kill-until-replaced": Step(failovers.kill),
     "kill-two-until-replaced": Step(failovers.kill_with_another_replica, [CLUSTER], spreads_primaries=True),
@@ -79,7 +86,7 @@ FAILOVERS = {
 INTERRUPTED_RESHARDS = {f"reshard-{fault}": Step(partial(migrations.interrupt_reshard, fault), [CLUSTER], moves_slots=True, spreads_primaries=True)
                         for fault in ("kill", "freeze", "failover")}
 
-FAULTS = SURVIVABLE_FAULTS | ORDINARY_FAILURES | FAILOVERS | INTERRUPTED_RESHARDS | SICK_HOSTS | {
+FAULTS = SURVIVABLE_FAULTS | ORDINARY_FAILURES | FAILOVERS | INTERRUPTED_RESHARDS | SICK_HOSTS | OVERLOADS | {
     "packet-loss-then-host-lost": Step(sickness.lose_packets_then_host, [SKEIN, SICK_HOST_RULE], cuts_power=True, spreads_primaries=True),
     "kill-all": Step(restarts.kill_and_start_all),
     "migrate-interrupted": Step(migrations.interrupt_migration, [CLUSTER, SKEIN], moves_slots=True, spreads_primaries=True),

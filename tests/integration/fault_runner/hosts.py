@@ -95,6 +95,18 @@ class Host:
         yield
         self._install([])
 
+    @contextlib.contextmanager
+    def limiting_rate(self, peers: Sequence["Host"], megabits: int) -> Iterator[None]:
+        """Limits the traffic to each of `peers` to this many megabits per second."""
+        lines = ["qdisc add dev eth0 root handle 1: htb"]
+        for number, peer in enumerate(peers, 1):
+            lines += [f"class add dev eth0 parent 1: classid 1:{number} htb rate {megabits}mbit quantum 1500",
+                      f"qdisc add dev eth0 parent 1:{number} bfifo limit 250000",
+                      f"filter add dev eth0 parent 1: protocol ip u32 match ip dst {peer.address}/32 flowid 1:{number}"]
+        subprocess.run([*self._inside, "tc", "-batch", "-"], input="\n".join(lines) + "\n", text=True, check=True)
+        yield
+        execute(*self._inside, "tc", "qdisc", "del", "dev", "eth0", "root")
+
     def _install(self, rules: list[str]) -> None:
         text = "\n".join(["*filter", *self._permanent_rules, *rules, "COMMIT\n"])
         subprocess.run([*self._inside, "iptables-restore", "--wait"], input=text, text=True, check=True)

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from .actions import ACTIONS
 from .deployments import DEPLOYMENTS, Program
-from .faults import FAILOVERS, FAULTS, INTERRUPTED_RESHARDS, ORDINARY_FAILURES, SICK_HOSTS, SURVIVABLE_FAULTS
+from .faults import FAILOVERS, FAULTS, INTERRUPTED_RESHARDS, ORDINARY_FAILURES, OVERLOADS, SICK_HOSTS, SURVIVABLE_FAULTS
 from .verdicts import NODE_TIMEOUT, Persistence
 
 STEPS = FAULTS | ACTIONS
@@ -42,7 +42,7 @@ SOAK_STEPS = ["kill", "kill-stale-data", "kill-no-data", "freeze", "freeze-until
               "restart", "failover", "replace-node", "add-then-remove-node", "migrate", "restore", "toggle-secret"]
 PLANS = {
     "random": Plan([name for name, each in DEPLOYMENTS.items() if not each.is_reference and name not in SOAKED], list(Persistence),
-                   [kind for kind in STEPS if kind != "upgrade-all"], 1700, rate=3, jobs=6),
+                   [kind for kind in STEPS if kind != "upgrade-all" and kind not in OVERLOADS], 1700, rate=3, jobs=6),
     "soak": Plan(SOAKED, EVERYSEC, SOAK_STEPS, 1, node_timeout=NODE_TIMEOUT, rate=3, opening=SOAK_OPENING, minutes=90),
     "downgrade": Plan([name for name, each in DEPLOYMENTS.items() if Program.PREVIOUS in (each.upgrades_from, *each.programs)], EVERYSEC,
                       ["downgrade-all"], 7, length=1, node_timeout=NODE_TIMEOUT, rate=5),
@@ -53,6 +53,9 @@ PLANS = {
     "sick": Plan(["group", "production-group", "group-witness", "sync-nodes", "sync-six-hosts", "redis-sentinel"],
                  [Persistence.EVERYSEC, Persistence.ALWAYS], list(SICK_HOSTS), 60 * len(SICK_HOSTS), length=len(SICK_HOSTS), rate=4, jobs=6),
     "lossy": Plan(["production-cluster"], EVERYSEC, ["packet-loss-then-host-lost"], 50, length=5, node_timeout=NODE_TIMEOUT, jobs=5),
+    # Each of these loads keeps two cores busy.
+    "overload": Plan(["group", "group-witness", "sync-nodes"], [Persistence.NONE], list(OVERLOADS), 3 * len(OVERLOADS),
+                     length=len(OVERLOADS), node_timeout=NODE_TIMEOUT, rate=4, jobs=1),
     "queues": Plan(["production-group", "redis-sentinel"], EVERYSEC, ["kill-until-replaced", "partition-until-replaced"], 40,
                    runs_job_queues=True),
     # CI runs the following plans.

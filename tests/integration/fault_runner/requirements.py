@@ -22,3 +22,4 @@ SICK_HOST_RULE: Requirement = lambda deployment, files: deployment.is_reference 
 
 AOF: Requirement = lambda _, persistence: PERSISTENCE_OPTIONS[persistence]["appendonly"] == "yes"
 FILES: Requirement = lambda _, persistence: persistence not in (Persistence.NONE, Persistence.CACHE)
+NO_FILES: Requirement = lambda deployment, persistence: not FILES(deployment, persistence)
