@@ -200,6 +200,8 @@ Dispatched Dispatcher::run(Session& session, const Prepared& request, const Sett
   parts_.keyspace.context().caller = session.id();
   parts_.keyspace.context().caller_no_touch = session.no_touch;
   const char* const reply_mark = reply.output().mark();
+  const ReplOffset stream_end =
+      call.effects != nullptr && !command.is(flag::kReadOnly) ? call.effects->position() : ReplOffset{};
   command.handler(call);
   const Ticks now = read_ticks();
   const Ticks took = now - ticks_;
@@ -208,6 +210,8 @@ Dispatched Dispatcher::run(Session& session, const Prepared& request, const Sett
   if (request.ready_key == nullptr && !call.goes_on) [[likely]] {
     parts_.stats.record(command.index, took);
     parts_.listeners.tell(call);
+  } else if (!call.suspended) {
+    parts_.listeners.tell_revealed(session, command, request.arguments);
   }
   if (call.suspended) [[unlikely]]
     return Dispatched::kSuspended;
@@ -224,7 +228,11 @@ Dispatched Dispatcher::run(Session& session, const Prepared& request, const Sett
     // A save sets the count back: SHUTDOWN that has saved is no change.
     const bool changed = parts_.keyspace.context().unsaved.count() > dirty_before;
     if (changed && !call.propagated) call.effects->add_call(session.db, request.arguments);
-    if (changed || call.propagated) session.written = call.effects->position();
+    if (changed || call.propagated) {
+      // A command that has added nothing, such as PUBLISH in a cluster, must not wait for other clients'
+      // writes.
+      if (const ReplOffset end = call.effects->position(); end != stream_end) session.written = end;
+    }
   }
   return Dispatched::kDone;
 }

@@ -50,6 +50,16 @@ void Dispatcher::redirect(Session& session, const Command& command, std::string_
   parts_.stats.count_error(session.writer().last_error_code());
 }
 
+void Dispatcher::note_redirection(Session& session, const Command& command,
+                                  std::span<const std::string_view> arguments, std::string_view error) const {
+  if (!error.starts_with("ASK ") && error != errors::kTryAgain) return;
+  (void)any_call(session, command, arguments,
+                 [&](const Command& called, std::span<const std::string_view> words) {
+                   parts_.listeners.tell_revealed(session, called, words);
+                   return false;
+                 });
+}
+
 // A fenced primary also closes the connection, because several clients look for another primary only then.
 Dispatcher::Passed Dispatcher::refuse_in_group(Session& session, const Command& command, ServingRole role) {
   redirect(session, command,
@@ -112,6 +122,7 @@ Dispatcher::Passed Dispatcher::pass_gates(Session& session, const Prepared& requ
         node_->waiting.admit(session, SuspendReason::kSlotHandover, command, request.arguments);
         return Passed::kSuspended;
       }
+      note_redirection(session, command, request.arguments, *error);
       redirect(session, command, *error);
       return Passed::kAnswered;
     }
@@ -194,7 +205,7 @@ bool Dispatcher::touches_flight(const Session& session, const Prepared& request)
 bool Dispatcher::shows_unwritten(const Session& session, const Prepared& request) {
   // An aborted EXEC reveals that a watched key has changed.
   const auto is_unwritten = [&](const WatchedKey& watched) {
-    const std::string_view arguments[] = {"watch", watched.key};
+    const std::string_view arguments[] = {"exists", watched.key};
     return parts_.facts.shows_unwritten(watched.db, *parts_.commands.resolve_original(arguments), arguments);
   };
   if (request.command->traits.executes && session.dirty_watch &&

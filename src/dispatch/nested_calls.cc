@@ -43,8 +43,6 @@ void NestedCalls::run(const Command& command, std::span<const std::string_view> 
   if (origin == CallOrigin::kPrimary) ++dispatcher_.parts_.stats.replication_calls;
 }
 
-void NestedCalls::on_redirected() const { dispatcher_.parts_.listeners.tell_redirected(caller_.session); }
-
 bool NestedCalls::reject_if_denied(const Command& command, std::span<const std::string_view> arguments) {
   const Session& session = caller_.session;
   if (!session.shuts(gate::kRights)) [[likely]]

@@ -91,7 +91,7 @@ Components::Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEve
   facts.shows_unwritten = [this](int db, const Command& command,
                                  std::span<const std::string_view> arguments) {
     return (gates.holds(GateCause::kFileLacksChanges) &&
-            turns.gate().keys(Commit::kDurable).used_by(db, command, arguments)) ||
+            turns.gate().keys(Commit::kDurable).shown_by(db, command, arguments)) ||
            sync_commit.refuses_read(db, command, arguments);
   };
   facts.lacks_room = [this](std::size_t bytes, std::size_t in_one_piece) {

@@ -44,6 +44,12 @@ void WaitingRoom::take_place_of(const SuspendedCall& before, SuspendedCall& agai
   enter(again);
 }
 
+void WaitingRoom::give_up(SuspendedCall& wait) {
+  if (wait.reason == SuspendReason::kKeys && wait.room->observer_) wait.room->observer_(wait);
+  const auto late_reply = std::move(wait.late_reply);
+  answer(wait, late_reply);
+}
+
 bool WaitingRoom::has(SuspendReason reason) const {
   const auto first = places_.lower_bound({reason, 0});
   return first != places_.end() && first->first.reason == reason;

@@ -126,6 +126,7 @@ integration_test(fault_runner/run_audit 240 NAME audit_redis AREA failover SERIA
                  sentinel/everysec/host-shutdown/3 cluster/everysec/crash-loop/1 sentinel/cache/restart-everything/1
                  cluster/snapshots/rolling-restart/low-maxmemory@replica/1 cluster/snapshots/restart-everything/bad-file@replica/1579)
 
+integration_test(groups/write_window_test 60 AREA sync)
 integration_test(groups/adoption_test 180 AREA sync)
 integration_test(groups/membership_test 120 NAME group_membership_test AREA sync)
 integration_test(groups/data_port_test 120 AREA sync)
@@ -276,6 +277,7 @@ integration_test(sync/sync_holds_test 120)
 integration_test(sync/sync_operations_test 180)
 integration_test(sync/sync_recovery_test 180)
 integration_test(sync/sync_seal_test 180)
+integration_test(sync/uncommitted_replies_test 60)
 
 integration_test(cluster/tutorial_test 240 NAME tutorial_by_hand AREA tutorials HEAVY ARGS ByHand)
 integration_test(cluster/tutorial_test 240 NAME tutorial_by_template AREA tutorials HEAVY ARGS ByTemplate)

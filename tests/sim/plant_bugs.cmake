@@ -712,8 +712,8 @@ plant(replication/commit/uncommitted_keys.cc
   [[changed_at_[bucket] = latest_ = end;]]
   [[changed_at_[bucket] = latest_ = sim::planted.assign_previous_offset ? latest_ : end;]])
 plant(replication/commit/commit_machine.cc
-  [[value_or(kNothingCommitted)]]
-  [[value_or(sim::planted.commit_inherited_keys ? ReplOffset{} : kNothingCommitted)]])
+  [[value_or(kBeforeAllOffsets)]]
+  [[value_or(sim::planted.commit_inherited_keys ? ReplOffset{} : kBeforeAllOffsets)]])
 plant(replication/commit/commit_machine.cc
   [[release(*state_.offset);]]
   [[release(sim::planted.release_past_commit ? kAllOffsets : *state_.offset);]])
@@ -723,6 +723,25 @@ plant(replication/commit/commit_machine.cc
 plant(replication/commit/commit_machine.cc
   [[&& !keys_.empty();]]
   [[&& !keys_.empty() && !sim::planted.read_without_replicas;]])
+plant(replication/commit/commit_kinds.cc
+  [=[std::min(seen, end)]=]
+  [=[sim::has_sick_bug("ignore_seen_offset") ? kBeforeAllOffsets : std::min(seen, end)]=])
+plant(replication/commit/uncommitted_keys.cc
+  [=[is_shared ? kAnyTag]=]
+  [=[is_shared && !sim::has_sick_bug("overwrite_key_tag") ? kAnyTag]=])
+plant(replication/commit/write_window.cc
+  [=[const bool is_old =]=]
+  [=[const bool is_old = !sim::has_sick_bug("ignore_write_age") &&]=])
+plant(replication/commit/write_window.cc
+  [=[const bool has_many_keys =]=]
+  [=[const bool has_many_keys = !sim::has_sick_bug("ignore_changed_keys") &&]=])
+plant(replication/commit/write_window.cc
+  [=[kMaxAge + round_trip;]=]
+  [=[kMaxAge + (sim::has_sick_bug("ignore_window_round_trip") ? nanoseconds{0} : round_trip);]=])
+plant(replication/commit/write_window.cc
+  [=[kMinBytes, kMaxBytes);]=]
+  [=[sim::has_sick_bug("start_with_large_window") ? kMaxBytes : kMinBytes,
+      sim::has_sick_bug("keep_small_window") ? kMinBytes : kMaxBytes);]=])
 
 # The handover rules of atomic slot migration.
 plant(cluster/node/migration/migration_jobs.cc

@@ -39,7 +39,7 @@ constexpr std::uint64_t kMostSeeds = 120;
 
 class Planting {
  public:
-  explicit Planting(bool PlantedBugs::*bug) { planted.*bug = true; }
+  explicit Planting(bool PlantedBugs::* bug) { planted.*bug = true; }
   Planting(const Planting&) = delete;
   Planting& operator=(const Planting&) = delete;
   ~Planting() { planted = {}; }
@@ -47,7 +47,7 @@ class Planting {
 
 struct Planted {
   const char* name;
-  bool PlantedBugs::*bug;
+  bool PlantedBugs::* bug;
   std::optional<Trouble::Mixture> mixture = std::nullopt;
   const char* symptom = "";  // A part of the violation, if one particular check must catch the bug.
 };
@@ -153,7 +153,7 @@ TEST(PlantedOneFaultBug, BreaksAPromise) {
 // A scenario that passes in sim_tests and must fail with the bug.
 struct Regression {
   const char* story;
-  bool PlantedBugs::*bug;
+  bool PlantedBugs::* bug;
   const char* symptom;
 };
 
@@ -471,7 +471,7 @@ TEST(PlantedHostBug, ASpareReplacesAReplicaThatIsOnlySlow) {
   EXPECT_TRUE(join_while_replica_is_paused(true).is_replica);
 }
 
-std::string run_with_bug(bool PlantedBugs::*bug, std::span<const SyncScenario> scenarios,
+std::string run_with_bug(bool PlantedBugs::* bug, std::span<const SyncScenario> scenarios,
                          std::string_view name) {
   const auto scenario = std::ranges::find(scenarios, name, &SyncScenario::name);
   const Planting mistake(bug);

@@ -42,5 +42,7 @@ inline constexpr std::string_view kIdOffsetCapability = "id-offset";
 inline constexpr std::string_view kSuccessorCheck = "successor-check";
 // A primary sends its slot migration marks to its replicas after this prefix.
 inline constexpr std::string_view kMigrationMarksAre = "slot-migration=";
+// A synchronous primary with several replicas sends its commit offset after this prefix.
+inline constexpr std::string_view kCommittedIs = "committed=";
 
 }  // namespace skein::wire_words

@@ -1,11 +1,15 @@
-// An observer interface for executed commands, used by MONITOR and CLIENT TRACKING.
+// An observer interface for executed commands, used by MONITOR, CLIENT TRACKING and the tracking of
+// uncommitted data.
 #pragma once
 
+#include <span>
+#include <string_view>
 #include <vector>
 
 namespace skein {
 
 struct Call;
+struct Command;
 class Session;
 
 class CallListener {
@@ -14,8 +18,12 @@ class CallListener {
   // Called after a command has written its reply, but before the reply is sent. The commands in a transaction
   // are reported before their EXEC.
   virtual void on_called(const Call& call) = 0;
-  // Called when the cluster refuses a script's command, which can depend on whether its keys exist.
-  virtual void on_redirected_in_script(const Session& /*session*/) {}
+  // Called when a reply depends on the data that this command uses, although on_called is not called: the
+  // command has been woken by a key, has timed out, or gets ASK or TRYAGAIN.
+  virtual void on_revealed(Session& /*session*/, const Command& /*command*/,
+                           std::span<const std::string_view> /*arguments*/) {}
+  // Called before EXEC replies that one of a client's watched keys has changed.
+  virtual void on_watch_broken(Session& /*session*/) {}
 };
 
 // The registered command observers. Each one slows down every command, so they register only while needed.
@@ -31,8 +39,12 @@ class CallListeners {
   void tell(const Call& call) const {
     for (CallListener* const listener : listeners_) listener->on_called(call);
   }
-  void tell_redirected(const Session& session) const {
-    for (CallListener* const listener : listeners_) listener->on_redirected_in_script(session);
+  void tell_revealed(Session& session, const Command& command,
+                     std::span<const std::string_view> arguments) const {
+    for (CallListener* const listener : listeners_) listener->on_revealed(session, command, arguments);
+  }
+  void tell_watch_broken(Session& session) const {
+    for (CallListener* const listener : listeners_) listener->on_watch_broken(session);
   }
 
  private:

@@ -63,6 +63,10 @@ class Dispatcher {
   };
   explicit Dispatcher(Parts parts) : parts_(parts) {}
   [[nodiscard]] const NodeFacts& facts() const { return parts_.facts; }
+  [[nodiscard]] const CallListeners& listeners() const { return parts_.listeners; }
+  // Tells the listeners if the cluster's refusal of a command depends on whether its keys exist.
+  void note_redirection(Session& session, const Command& command, std::span<const std::string_view> arguments,
+                        std::string_view error) const;
   // Sets the NodeView that handlers get; before the first call.
   void set_node(NodeView& node) { node_ = &node; }
 

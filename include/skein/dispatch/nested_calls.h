@@ -33,8 +33,6 @@ class NestedCalls {
   // Checks the ACL again for a queued command, because permissions may have changed since it was queued. If
   // it is denied, writes the error as its reply and returns true.
   [[nodiscard]] bool reject_if_denied(const Command& command, std::span<const std::string_view> arguments);
-  // Reports that the cluster has refused a command of the script.
-  void on_redirected() const;
   [[nodiscard]] EffectSink* effects() const { return effects_; }
 
  private:

@@ -64,8 +64,8 @@ class ReplicationLog {
   // Keeps this many bytes if the backlog is smaller. The excess counts as memory beyond the backlog.
   // One call frees at most 16 MiB, so repeat it periodically.
   void set_reserve(std::size_t bytes);
-  // Also keeps the stream from `offset` on, up to kMaxUncommitted bytes. A synchronous primary passes its
-  // commit offset, because a member that disconnects loses the writes that were still on their way to it.
+  // Also keeps the stream from `offset` on, up to kMaxUncommitted bytes. A synchronous node passes the
+  // commit offset, because any member may lack the writes after it when it reconnects.
   void keep_from(std::optional<ReplOffset> offset) { kept_from_ = offset; }
   static constexpr std::int64_t kMaxUncommitted = std::int64_t{64} << 20;
 

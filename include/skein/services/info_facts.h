@@ -23,6 +23,7 @@ struct CommitFigures {
   milliseconds lag{0};  // The age of the oldest held reply.
   std::size_t held_clients = 0;
   std::size_t held_bytes = 0;
+  std::size_t throttled_clients = 0;
   std::uint64_t dropped_clients = 0;
   std::size_t lease_waiting_clients = 0;
   std::uint64_t lease_waits = 0;

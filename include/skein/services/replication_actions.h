@@ -139,6 +139,8 @@ class ReplicationActions {
   virtual void on_primary_oldest_peer(PeerAge) {}
   // Takes the encoded ModulePeers from the primary's stream.
   virtual void on_primary_module_peers(std::string_view /*text*/) {}
+  // Takes the commit offset from the primary's stream. The backlog is kept from there on.
+  virtual void on_primary_commit_offset(std::optional<ReplOffset> /*offset*/) {}
   // See wire_words::kKeepsEmptiedRoot.
   [[nodiscard]] virtual bool stream_keeps_emptied_root() const { return false; }
 

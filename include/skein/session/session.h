@@ -247,6 +247,7 @@ class Session {
   std::unique_ptr<Subscriptions> subscriptions;  // null: it listens to no channel
   std::unique_ptr<TrackingSession> tracking;     // null: nothing that it caches is followed
   ReplOffset written;                            // where the effects of its writes end
+  ReplOffset published;                          // The end of its last Pub/Sub message in a group's stream.
   // Since when the output is above its soft limit; MonoTime{}: it is not.
   MonoTime above_soft_limit{};
 

@@ -54,10 +54,9 @@ class WaitingRoom {
     session.answer_suspended(std::forward<Reply>(reply));
     session.peer()->wake();
   }
-  static void give_up(SuspendedCall& wait) {
-    const auto late_reply = std::move(wait.late_reply);
-    answer(wait, late_reply);
-  }
+  static void give_up(SuspendedCall& wait);
+  // Sets the function that learns of each command that gives up waiting for keys, before it is answered.
+  void on_key_wait_given_up(std::function<void(SuspendedCall&)> observer) { observer_ = std::move(observer); }
 
   [[nodiscard]] std::size_t size() const { return places_.size(); }
   [[nodiscard]] KeyWaits& keys() { return keys_; }
@@ -97,6 +96,7 @@ class WaitingRoom {
   std::map<Place, SuspendedCall*> places_;
   std::set<std::pair<MonoTime, SuspendedCall*>> deadlines_;
   KeyWaits keys_;
+  std::function<void(SuspendedCall&)> observer_;
   std::uint64_t arrivals_ = 0;
 };
 

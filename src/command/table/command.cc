@@ -74,7 +74,8 @@ std::uint32_t gates_of(const CommandSpec& spec, std::uint32_t flags) {
   if (has(flag::kDenyOom)) gates |= gate::kMemory;
   if (has(flag::kWrite)) gates |= gate::kReadOnly | gate::kDisk | gate::kFewReplicas;
   // The calls of a script are judged one by one.
-  if (has(flag::kReadOnly) && !spec.traits.runs_script) gates |= gate::kUnwritten;
+  const bool only_reads = has(flag::kReadOnly) || (spec.traits.reads_by_pattern && !has(flag::kWrite));
+  if ((only_reads && !spec.traits.runs_script) || spec.traits.reads_libraries) gates |= gate::kUnwritten;
   if (spec.traits.tells_disk_trouble) gates |= gate::kDisk;
   if (!has(flag::kStale)) gates |= gate::kStale;
   if (!has(flag::kLoading)) gates |= gate::kLoading;

@@ -102,7 +102,9 @@ void forward_message(Call& call, bool to_shard) {
   } else {
     call.tell_replicas();
     // In a group, a message does not count as the client's write, so its reply waits for no commit.
-    if (call.node.settings.follows_group) call.propagated = false;
+    if (!call.node.settings.follows_group || call.effects == nullptr) return;
+    call.propagated = false;
+    call.session.published = call.effects->position();
   }
 }
 

@@ -83,6 +83,11 @@ Option read_capability(Call& call, std::size_t at) {
   if (call.session.is_primary_link && call.arg(at).starts_with(wire_words::kModulePeersAre))
     services_of(call).replication.on_primary_module_peers(
         call.arg(at).substr(wire_words::kModulePeersAre.size()));
+  if (call.session.is_primary_link && call.arg(at).starts_with(wire_words::kCommittedIs)) {
+    const auto offset = parse_int64(call.arg(at).substr(wire_words::kCommittedIs.size()));
+    services_of(call).replication.on_primary_commit_offset(
+        offset.transform([](std::int64_t value) { return ReplOffset{value}; }));
+  }
   if (const auto age = parse_oldest_peer(call.arg(at)); age && call.session.is_primary_link)
     services_of(call).replication.on_primary_oldest_peer(*age);
   return Option::kTaken;

@@ -84,6 +84,7 @@ void write_sync_replication(const InfoSource& from, InfoText& to) {
            gauge("skein_sync_commit_lag_seconds", Metric::Unit::kMilliseconds));
   to.field("sync_held_clients", commit->held_clients, gauge("skein_sync_held_clients"));
   to.field("sync_held_bytes", commit->held_bytes, gauge("skein_sync_held_bytes"));
+  to.field("sync_throttled_clients", commit->throttled_clients, gauge("skein_sync_throttled_clients"));
   to.field("sync_dropped_clients", commit->dropped_clients, counter("skein_sync_dropped_clients_total"));
   to.state("sync_read_lease", sync.read_lease, gauge("skein_sync_read_lease"));
   to.field("sync_read_lease_waiting_clients", commit->lease_waiting_clients,

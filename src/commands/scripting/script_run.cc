@@ -143,7 +143,7 @@ class ScriptCallExecutor final : public ScriptCalls {
     if (command.single_key) slot = slot_of_key(words[command.first_key]);
     if (!slot || facts.served_slots[slot->value] == 0) {
       if (const auto refusal = facts.router->refuse(command, words, call_.session)) {
-        nested_.on_redirected();
+        services_.dispatcher.note_redirection(call_.session, command, words, *refusal);
         return reword_routing(*refusal);
       }
     }

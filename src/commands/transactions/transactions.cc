@@ -1,5 +1,6 @@
 // MULTI, EXEC, DISCARD, WATCH and UNWATCH. Collecting calls is dispatch/transactions.h's.
 #include <skein/commands/transactions/specs.h>
+#include <skein/dispatch/dispatcher.h>
 #include <skein/dispatch/nested_calls.h>
 #include <skein/services/long_calls.h>
 #include <skein/services/services.h>
@@ -43,6 +44,8 @@ void exec(Call& call) {
   }
   const bool refused = session.transaction->refused;
   const bool broken = watch.is_broken(session);
+  if (broken && !refused && call.origin != CallOrigin::kPrimary)
+    services_of(call).dispatcher.listeners().tell_watch_broken(session);
   // Before the calls run: what they change themselves breaks nothing.
   watch.unwatch_all(session);
   if (refused) {

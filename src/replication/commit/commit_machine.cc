@@ -1,7 +1,5 @@
 #include <skein/replication/commit/commit_machine.h>
 
-#include <skein/cluster/node/node.h>
-
 namespace skein {
 
 bool CommitMachine::apply(const CommitState& next, bool is_replicating, bool in_script) {
@@ -20,20 +18,14 @@ bool CommitMachine::apply(const CommitState& next, bool is_replicating, bool in_
   // Forget the tracked key changes while this primary restores its data from a replica, because replication
   // offsets can then start over.
   if (next.is_on && is_replicating) keys_.clear();
-  next.is_on ? keys_.commit(next.offset.value_or(kNothingCommitted)) : release(kAllOffsets);
+  next.is_on ? keys_.commit(next.offset.value_or(kBeforeAllOffsets)) : release(kAllOffsets);
   return ends_term || next.offset.has_value() != before.offset.has_value();
 }
 
-void CommitMachine::settle(const ClusterNode& node, MonoTime now, bool allows_reads_when_down,
-                           bool in_script) {
+void CommitMachine::settle(milliseconds node_timeout, MonoTime now) {
   if (!state_.is_on) return;
-  // Do not change which commands are refused in the middle of a script.
-  if (!in_script) {
-    refuses_keys_ = node.state() != ClusterState::kOk && !allows_reads_when_down;
-    has_no_data_ = node.recovery.is_holding_back() && !state_.offset;
-  }
   if (state_.offset) release(*state_.offset);
-  drop_overdue(now - 2 * node.settings().node_timeout);
+  drop_overdue(now - 2 * node_timeout);
 }
 
 bool CommitMachine::refuses_uncommitted_reads() const { return state_.lacks_replicas && !keys_.empty(); }

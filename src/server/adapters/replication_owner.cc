@@ -130,6 +130,8 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
     return node_->sync_commit.is_on() ? node_->sync_commit.state().offset : std::nullopt;
   }
 
+  [[nodiscard]] std::size_t bytes_in_window() const override { return node_->sync_commit.bytes_in_window(); }
+
   [[nodiscard]] bool lacks_sync_replicas() const override {
     return node_->sync_commit.is_on() && node_->sync_commit.state().lacks_replicas;
   }

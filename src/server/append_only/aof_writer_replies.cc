@@ -73,7 +73,7 @@ CommitProgress AofWriter::progress() const {
   if (error_.empty()) return {.committed = committed, .end = end_of_stream()};
   // Report the stream as ending where the error began. Writes have been refused since then, so the rest of
   // the stream has only Pub/Sub messages and expirations, for which replies need not wait.
-  return {.committed = ignores_errors() ? kAllOffsets : committed, .end = last_write_, .is_failing = true};
+  return {.committed = ignores_errors() ? kAllOffsets : committed, .end = last_write_};
 }
 
 // Makes replies start or stop waiting for the AOF. ReplyGate holds the waiting replies. This writer registers

@@ -122,16 +122,15 @@ void Batches::refuse_input(Client& client) {
   Client& client = Client::of(*item.session);
   // Once a request has been skipped, the client's later requests in the batch must be skipped too, even if
   // the client has been unblocked since. Otherwise they would run out of order.
-  if (client.batch.left_out || !may_execute(client)) {
+  const Command* command = item.request.command;
+  if (client.batch.left_out || !may_execute(client) || !parts_.gate.before_request(client, command)) {
     client.batch.left_out = true;
     if (client.session.output().has_loans()) parts_.outputs.flush_early(client, false);
     return;
   }
   Output& output = client.session.output();
-  const Command* command = item.request.command;
   client.turn.only_read = client.turn.only_read && command != nullptr && command->is(flag::kReadOnly) &&
                           !command->traits.updates_cached_value;
-  parts_.gate.before_request(client, item.request);
   output.set_lending(client.turn.only_read);
   parts_.dispatcher.dispatch(client.session, item.request);
   output.set_lending(false);
@@ -141,12 +140,12 @@ void Batches::refuse_input(Client& client) {
     if (output.has_loans()) output.copy_loans();
     parts_.waiting.serve_ready_keys();
   }
-  parts_.gate.after_request(client, item.request);
   if ((output.size() < ClientOutputs::kLarge && !output.has_loans()) || !client.turn.only_read) [[likely]]
     return;
-  // This reply must wait for the AOF or the replicas, and stored values may change during the wait. If the
-  // reply points directly to stored values (zero-copy), copy them now.
-  if (client.turn.shows_uncommitted != 0) {
+  // This reply may have to wait for the AOF or the replicas, and stored values may change during the wait. If
+  // the reply points directly to stored values (zero-copy), copy them now.
+  parts_.gate.settle(client);
+  if (client.holds.is_held()) {
     if (output.has_loans()) output.copy_loans();
     return;
   }

@@ -168,7 +168,9 @@ void ClientTurns::finish(Client& client) {
     net_.make_ready(client.connection);
     return;
   }
-  if (client.life == Client::Life::kEnded) {
+  // A client that has closed its side still gets the rest of its pipeline executed after a hold.
+  if (client.life == Client::Life::kEnded &&
+      (!client.holds.stops_commands() || client.connection.input().empty())) {
     clients_.close(client, true);
     return;
   }
@@ -303,6 +305,7 @@ std::size_t ClientTurns::close_clients(bool (*is_selected)(const Session&)) {
 void ClientTurns::close_now(bool (*is_selected)(const Session&)) {
   clients_.each([&](Client& client) {
     if (!is_selected(client.session)) return;
+    gate_.settle(client);
     if (client.session.is_replica() || !client.holds.is_unconfirmed()) {
       // The event loop is not running, so replies cannot wait for a replica or another lease check.
       gate_.held().forget(&client);
@@ -354,6 +357,7 @@ void ClientTurns::serve_waiting() {
 void ClientTurns::answered_late(Session& session) {
   Client& client = Client::of(session);
   client.holds.require_lease();
+  gate_.settle(client);
   client.wake();
 }
 

@@ -84,6 +84,7 @@ void Replication::on_replicas_changed() {
 
 void Replication::on_continued(const link_effect::Continue& resync) {
   owner_.before_partial_resync();
+  primary_commit_offset_.reset();
   const ReplicationId id = resync.id.value_or(history_.id);
   const bool is_renamed = id != history_.id;
   dataset_.on_continued(id, resync.begins_at, resync.previous_id);
@@ -148,7 +149,15 @@ void Replication::update_reserve() {
 }
 
 void Replication::keep_uncommitted() {
-  log_.keep_from(replicas_.count() > 0 ? owner_.commit_offset() : std::nullopt);
+  const std::optional<ReplOffset> committed = owner_.commit_offset();
+  // A promoted replica needs its predecessor's commit offset until the other members have caught up.
+  if (committed || (!follows_primary() && !owner_.commits_synchronously())) primary_commit_offset_.reset();
+  log_.keep_from(committed && replicas_.count() > 0 ? committed : primary_commit_offset_);
+}
+
+void Replication::on_primary_commit_offset(std::optional<ReplOffset> offset) {
+  primary_commit_offset_ = offset;
+  keep_uncommitted();
 }
 
 void Replication::leave_cluster(const PrimaryAddress& primary) {
@@ -295,6 +304,7 @@ void Replication::on_new_data(const ReplicationId& id, ReplOffset offset, const 
   owner_.on_stream_restarts();
   dataset_.on_replaced(stored_position(id, offset, facts), is_in_cluster());
   primary_oldest_peer_ = PeerAge::kCurrent;
+  primary_commit_offset_.reset();
   log_.restart(offset);
   log_.open();
   owner_.on_new_data(facts);

@@ -55,7 +55,9 @@ class MigrationGate {
     resume(SuspendReason::kImport);
     return false;
   }
-  [[nodiscard]] bool do_replicas_lag() const { return do_replicas_lag_; }
+  [[nodiscard]] bool do_replicas_lag() const {
+    return do_replicas_lag_ || parts_.turns.gate().is_window_full();
+  }
 
  private:
   // An import waits while a replica lags by more than this many bytes, so that the imported data does not
@@ -63,7 +65,7 @@ class MigrationGate {
   static constexpr std::size_t kMaxReplicaLag = std::size_t{16} << 20;
 
   [[nodiscard]] bool must_delay_import() const {
-    return do_replicas_lag_ || parts_.gates.shuts(gate::kBusy | gate::kPauseAll | gate::kPauseWrite);
+    return do_replicas_lag() || parts_.gates.shuts(gate::kBusy | gate::kPauseAll | gate::kPauseWrite);
   }
 
   Parts parts_;

@@ -149,11 +149,9 @@ void LongCall::run_slice() {
   sleeps_ = waits_for_failover();
   if (!sleeps_) {
     parts_.dispatcher.begin_batch();
-    const bool has_ended = fiber_->run();
-    // The script may have read an uncommitted change in this slice, and EXEC may already have its reply.
-    parts_.turns.gate().after_delayed_request(Client::of(call_->session),
-                                              {.arguments = call_->arguments, .command = &call_->command});
-    if (has_ended) return end();
+    if (fiber_->run()) return end();
+    // The replies that precede the script must not stay blocked by what it has seen in this slice.
+    parts_.turns.gate().settle(Client::of(call_->session));
   }
   parts_.turn.end();
   reply_busy_if_due();

@@ -117,7 +117,7 @@ class LastRemoteReplica(StallTest):
 class BusyReplica(StallTest):
     def setUp(self):
         """The nodes share a host, so the short limit applies to the only replica."""
-        self.start("aaa", data=2, witnesses=1, busy_reply_threshold=600_000, client_output_buffer_limit=["replica", 0, 0, 0])
+        self.start("aaa", data=2, witnesses=1, busy_reply_threshold=600_000)
 
     def assert_removes_nobody(self, *commands):
         def count_records():

@@ -108,9 +108,9 @@ class Holds(SyncTest):
         with self.replica_stopped():
             client = self.hold("INCR key", gets=b"")
             for number in range(2, 6):
-                client.send(request_bytes("INCR", "key"))
+                client.send(request_bytes("EXISTS", "key"))
                 wait_info(self.primary, sync_held_bytes=4 * number)
-            self.held[client] = b":1\r\n:2\r\n:3\r\n:4\r\n:5\r\n"
+            self.held[client] = ONE * 5
 
     def test_only_the_committed_replies_of_a_connection_are_sent(self):
         self.primary.ask("SET", "other", LARGE)
@@ -127,16 +127,57 @@ class Holds(SyncTest):
             self.assertTrue(ONE + bulk(LARGE) == client.read_exactly(len(ONE + bulk(LARGE))))
             self.held[client] = b":2\r\n"
 
-    def test_a_connection_stays_at_most_8_mb_ahead(self):
+    def send_until_throttled(self, data, then=lambda client: None):
+        """Sends a pipeline from a thread, and returns its client once the write window has stopped it."""
+        client = self.send()
+        sender = threading.Thread(target=lambda: (client.send(data), then(client)), daemon=True)
+        sender.start()
+        self.addCleanup(sender.join)
+        wait_info(self.primary, sync_throttled_clients=1)
+        return client
+
+    def test_a_pipeline_stops_at_the_write_window(self):
         with self.replica_stopped():
-            client = self.hold("SET key 1", gets=b"")
-            sender = threading.Thread(target=client.send, args=(request_bytes("SET", "key", LARGE) * 40,))
-            sender.start()
-            wait_until(lambda: int(self.primary.info()["sync_commit_lag_bytes"]) > 8 * len(LARGE), 15, "the limit")
+            self.held[self.send_until_throttled(request_bytes("SET", "key", LARGE) * 40)] = OK * 40
             for _ in range(200):
                 self.assertLess(int(self.primary.info()["sync_commit_lag_bytes"]), 11 * len(LARGE))
-            self.held[client] = OK * 41
-        sender.join()
+            wait_log(self.primary, "clients that pipeline writes")
+        wait_info(self.primary, sync_throttled_clients=0)
+
+    def test_a_pipeline_does_not_block_reads_of_other_keys(self):
+        others = [f"{{key}}other{number}" for number in range(200)]
+        self.primary.ask("MSET", *(word for key in others for word in (key, 1)))
+        with self.replica_stopped():
+            writes = b"".join(request_bytes("SET", f"{{key}}{number}", 1) for number in range(100_000))
+            self.held[self.send_until_throttled(writes)] = OK * 100_000
+            readers = [self.send(("EXISTS", key)) for key in others]
+            wait_until(lambda: sum(map(has_input, readers)) >= 180, 15, "nearly all reads")
+            self.held |= {reader: ONE for reader in readers if not self.is_answered(reader)}
+
+    def is_answered(self, client):
+        """Requires that the client's request was sent before this call."""
+        self.primary.ask("EXISTS", "unused")
+        return has_input(client)
+
+    def test_a_throttled_client_that_has_closed_its_side_is_served_to_the_end(self):
+        with self.replica_stopped():
+            writes = request_bytes("SETRANGE", "key", 0, "x" * 1000) * 2000
+            self.held[self.send_until_throttled(writes, lambda client: client.half_close())] = b":1000\r\n" * 2000
+
+    def test_uncommitted_writes_do_not_count_for_the_replica_s_output_limit(self):
+        self.set_for_test("client-output-buffer-limit", "replica 2mb 0 0")
+        before = self.primary.info()["client_output_buffer_limit_disconnections"]
+        with self.replica_stopped():
+            for _ in range(30):
+                self.hold(("SET", "key", LARGE), gets=OK)
+        self.assertEqual(before, self.primary.info()["client_output_buffer_limit_disconnections"])
+
+    def test_publish_does_not_wait_for_the_writes_of_others(self):
+        with self.replica_stopped():
+            self.hold("SET key 1", gets=OK)
+            publisher = self.send("PUBLISH news 1", "PUBLISH news 2", "MULTI", "PUBLISH news 3", "EXEC")
+            expected = ZERO * 2 + OK + b"+QUEUED\r\n*1\r\n" + ZERO
+            self.assertEqual(expected, publisher.read_exactly(len(expected)))
 
     def test_clients_that_are_closing(self):
         with self.replica_stopped():
@@ -398,7 +439,8 @@ class TooFewReplicas(SyncTest):
 
     def test_refusals_and_resuming(self):
         client = self.start_with_held("SET key 1")
-        for command in (("SET", "other", 1), ("GET", "key"), ("DBSIZE",), ("EVAL", "return redis.call('GET', 'key')", 0),
+        for command in (("SET", "other", 1), ("GET", "key"), ("DBSIZE",), ("CLUSTER", "COUNTKEYSINSLOT", slot_of("key")),
+                        ("EVAL", "return redis.call('GET', 'key')", 0),
                         ("EVAL", "return redis.call('INCR', 'other')", 0)):
             self.assertRegex(request(self.primary, *command), b"^-NOREPLICAS", command)
         self.assertEqual(b"1", self.primary.ask("GET", "committed"))
@@ -425,11 +467,7 @@ class TooFewReplicas(SyncTest):
     def test_an_uncommitted_library_is_not_shown(self):
         self.start_with_held(("FUNCTION", "LOAD", LIBRARY))
         for command in ("FUNCTION LIST", "FUNCTION DUMP", "FCALL_RO seven 0"):
-            before = self.primary.info()["sync_held_clients"]
-            reader = self.send(command)
-            wait_until(lambda: has_input(reader) or self.primary.info()["sync_held_clients"] != before, 15, "a hold or a refusal")
-            if has_input(reader):
-                self.assertRegex(reader.read_reply(), b"^-NOREPLICAS", command)
+            self.assertRegex(request(self.primary, *command.split()), b"^-NOREPLICAS", command)
 
     def test_lowering_the_minimum_releases_replies(self):
         client = self.start_with_held("SET key 1")

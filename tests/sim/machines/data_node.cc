@@ -156,15 +156,12 @@ void DataNode::answer(const WriteRequest& request, WriteReply reply) {
 bool DataNode::hold_uncommitted(const std::shared_ptr<Reply>& reply) {
   if (!commit_->is_on()) return false;
   const WriteRequest& request = reply->request;
-  const CommitProgress progress = commit_->progress_at(data_.offset());
-  // Like the server, this relies on the reads that `progress` reports as refused not getting here.
-  const auto shows_change = [&] {
-    return !progress.is_failing && !progress.refuses_keys &&
-           uncommitted_.has(hash_of_key(request.slot, request.key));
-  };
-  if (!progress.must_hold(request.is_read ? ReplOffset{} : data_.offset(), shows_change)) return false;
+  connection_->holds.on_seen(Commit::kInSyncSet,
+                             uncommitted_.last_change(hash_of_key(request.slot, request.key)));
+  if (!held_.settle(Commit::kInSyncSet, connection_, request.is_read ? ReplOffset{} : data_.offset(),
+                    commit_->progress_at(data_.offset()), host_.now().mono))
+    return false;
   pipelined_.push_back(reply);
-  held_.hold_part(Commit::kInSyncSet, connection_, progress.end, host_.now().mono);
   connection_->holds.on_checked(pipelined_.size());
   update_commit();
   return true;
@@ -211,7 +208,7 @@ void DataNode::update_commit() {
   if (next.offset && next.offset != commit_->state().offset)
     host_.seal().on_acknowledged(host_.node().sync.sync_identity().incarnation, *next.offset);
   commit_->apply(next, !end, false);
-  commit_->settle(host_.node(), host_.now().mono, false, false);
+  commit_->settle(host_.node().settings().node_timeout, host_.now().mono);
 }
 
 void DataNode::look_again() {

@@ -36,9 +36,8 @@ void export_first_slot(SyncStage& stage) {
   stage.sim.data().on_operated(Slot{0});
   MigrationRequest request{{}, stage.host(1).node_id()};
   request.slots.set(Slot{0});
-  stage.primary.operate([&](ClusterNode& node, Now now) {
-    return node.migrator().start_exports({&request, 1}, now);
-  });
+  stage.primary.operate(
+      [&](ClusterNode& node, Now now) { return node.migrator().start_exports({&request, 1}, now); });
 }
 
 void only_primary_is_killed(SyncStage& stage) {

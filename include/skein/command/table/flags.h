@@ -85,7 +85,7 @@ struct CommandTraits {
   bool updates_cached_value = false;
   // The command may read keys that its arguments do not list (SORT with BY or GET).
   bool reads_by_pattern = false;
-  // The command returns the function libraries, which are replicated like keys (FUNCTION LIST).
+  // The command uses the function libraries, which are replicated like keys (FUNCTION LIST, FCALL).
   bool reads_libraries = false;
   // The command is allowed while a RESP2 client is subscribed. Other commands are not, because the client
   // could confuse their replies with Pub/Sub messages.

@@ -1,6 +1,7 @@
 // Names the conditions for which a client's replies can be held.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -17,12 +18,29 @@ enum class Commit : std::uint8_t {
   kClaim,       // The shard record holds this node's slots and config epoch (cluster-quorum nodes).
   kFreed,       // The memory of a flush has been freed. The offset is the number of that flush.
   kRelayed,     // No node is behind with the Pub/Sub messages on the cluster bus. It has no offsets.
+  kWindow,      // The offset lies within the write window. This delays the next write, and holds no reply.
 };
-inline constexpr std::size_t kCommitKinds = 7;
+inline constexpr std::size_t kCommitKinds = 8;
 
 // Stands for an offset that is not known yet, because the write has not been added to the stream.
 inline constexpr ReplOffset kPendingOffset{INT64_MAX};
 // Committing this offset releases every hold, including those with a pending offset.
 inline constexpr ReplOffset kAllOffsets = kPendingOffset;
+// Precedes every offset. As a commit offset, it means that not even the data at offset 0 is committed.
+inline constexpr ReplOffset kBeforeAllOffsets{-1};
+
+// How much of the replication stream the AOF or the in-sync set has committed.
+struct CommitProgress {
+  ReplOffset committed;  // Replies may show the writes up to this offset.
+  ReplOffset end;        // No write that clients can have seen lies after this offset.
+
+  // Returns whether a client's last write, at offset `written`, is not committed yet. An offset beyond `end`
+  // is from an earlier replication ID, and does not count.
+  [[nodiscard]] bool is_uncommitted(ReplOffset written) const {
+    return written > std::max(committed, ReplOffset{}) && written <= end;
+  }
+  // Returns the offset that must be committed before a client gets its replies.
+  [[nodiscard]] ReplOffset needed_for(ReplOffset seen, ReplOffset written) const;
+};
 
 }  // namespace skein

@@ -15,7 +15,7 @@ namespace skein {
 class HeldParts {
  public:
   // A client stops executing when the stream has grown by this much since its oldest uncommitted write. That
-  // slows bulk loads to the pace of the replicas, long before a replica reaches its output buffer limit.
+  // slows a bulk load to the pace of the AOF's fsyncs. WriteWindow does the same for the replicas.
   static constexpr std::int64_t kMaxBytesAhead = std::int64_t{8} << 20;
   static constexpr std::size_t kMaxParts = 1024;
 
@@ -37,13 +37,13 @@ class HeldParts {
   [[nodiscard]] bool empty() const { return parts_.empty(); }
   // Returns how many bytes can be sent. There must be a part.
   [[nodiscard]] std::size_t committed_size() const;
-  // Returns whether new output is held until `offset` anyway.
-  [[nodiscard]] bool covers(Commit commit, ReplOffset offset) const;
   // Returns the oldest part that waits for this kind of commit, or null.
   [[nodiscard]] const Part* first(Commit commit) const;
   [[nodiscard]] bool is_full() const;
 
  private:
+  // Returns whether new output is held until `offset` anyway.
+  [[nodiscard]] bool covers(Commit commit, ReplOffset offset) const;
   [[nodiscard]] const Part* last(Commit commit) const;
 
   std::vector<Part> parts_;  // The positions ascend, and so do the offsets of each kind.

@@ -1,6 +1,11 @@
 // Holds a client's replies until an offset of the replication stream is committed. This class does no I/O and
 // reads no clock, so the server (ReplyGate) and the simulator run the same code.
 //
+// There is one rule for uncommitted data. Whatever reveals a change calls HoldState::on_seen with its offset,
+// which blocks the client's output. `settle` then holds the new output until everything that the client has
+// seen and written is committed. The state of the shard makes no difference, because a refused command has
+// not run, and so has seen nothing.
+//
 // Replies must be sent in order, so a hold also applies to all later replies. The last step before
 // a write is acknowledged is always `check_lease`, because the primary may have been replaced since the write
 // was executed or while its reply was held.
@@ -20,11 +25,11 @@ namespace skein {
 class HoldState {
  public:
   // Returns true if some of the client's output must not be sent now.
-  [[nodiscard]] bool is_held() const { return bits_ != 0; }
+  [[nodiscard]] bool is_held() const { return (bits_ & ~bit(Commit::kWindow)) != 0; }
   // Returns true if the client must not execute further commands.
   [[nodiscard]] bool stops_commands() const {
     return (bits_ & (bit(Commit::kLease) | bit(Commit::kClaim) | bit(Commit::kFreed) | bit(Commit::kRelayed) |
-                     kFull)) != 0;
+                     bit(Commit::kWindow) | kFull)) != 0;
   }
   // Returns true if the client's output must be discarded when its wait is abandoned, because it could
   // acknowledge a write that is later lost.
@@ -33,17 +38,24 @@ class HoldState {
                      bit(Commit::kClaim) | bit(Commit::kFreed))) != 0;
   }
   // Returns true if the client is waiting for a commit, and not only for the next lease check.
-  [[nodiscard]] bool is_waiting() const { return (bits_ & ~kUnchecked) != 0; }
+  [[nodiscard]] bool is_waiting() const { return (bits_ & ~(kUnchecked | kUnsettled)) != 0; }
+  // Records that the client's replies depend on the uncommitted change at `offset`, which may be pending. The
+  // output is held until the next HeldReplies::settle. `commit` is kDurable or kInSyncSet.
+  void on_seen(Commit commit, ReplOffset offset) {
+    seen_[index_of(commit)] = std::max(seen(commit), offset);
+    bits_ |= kUnsettled;
+  }
+  // Returns the highest offset that on_seen has recorded since the last HeldReplies::settle.
+  [[nodiscard]] ReplOffset seen(Commit commit) const { return seen_[index_of(commit)]; }
+  [[nodiscard]] bool is_unsettled() const { return (bits_ & kUnsettled) != 0; }
   // Holds the client's output until the next HeldReplies::check_lease.
   void require_lease() { bits_ |= kUnchecked; }
 
   // While is_held(), returns how many bytes at the start of the output can be sent nevertheless.
   [[nodiscard]] std::size_t sendable() const {
-    const bool holds_all = (bits_ & ~(bit(Commit::kDurable) | bit(Commit::kInSyncSet) | kFull)) != 0;
+    const bool holds_all =
+        (bits_ & ~(bit(Commit::kDurable) | bit(Commit::kInSyncSet) | bit(Commit::kWindow) | kFull)) != 0;
     return holds_all || parts_.empty() ? 0 : parts_.committed_size();
-  }
-  [[nodiscard]] bool covers(Commit commit, ReplOffset offset) const {
-    return !parts_.empty() && parts_.covers(commit, offset);
   }
   // Call it after each check_lease. Output that is not held may be sent without a call of on_sent.
   void on_checked(std::size_t size) { parts_.on_checked(is_held() ? size : 0); }
@@ -55,10 +67,13 @@ class HoldState {
   using Bits = std::uint16_t;
   static constexpr Bits kUnchecked = 1;
   static constexpr Bits kFull = 2;  // This caches parts_.is_full().
-  static constexpr Bits bit(Commit commit) { return static_cast<Bits>(4U << static_cast<unsigned>(commit)); }
+  static constexpr Bits kUnsettled = 4;
+  static constexpr std::size_t index_of(Commit commit) { return commit == Commit::kDurable ? 0 : 1; }
+  static constexpr Bits bit(Commit commit) { return static_cast<Bits>(8U << static_cast<unsigned>(commit)); }
   void set(Bits bits, bool on) { bits_ = static_cast<Bits>(on ? bits_ | bits : bits_ & ~bits); }
 
   Bits bits_ = 0;
+  std::array<ReplOffset, 2> seen_{kBeforeAllOffsets, kBeforeAllOffsets};
   HeldParts parts_;
 };
 
@@ -86,6 +101,18 @@ class HeldReplies {
     holds.parts_.add(commit, offset, now);
     holds.set(HoldState::kFull, holds.parts_.is_full());
     hold(commit, client, offset, now);
+  }
+  // Holds the client's new replies until its last write, at `written`, and all that it has seen are
+  // committed. Returns whether they have to wait. A change that is not in the stream yet counts as its end,
+  // so nothing waits for a change that is never propagated.
+  bool settle(Commit commit, const Handle& client, ReplOffset written, const CommitProgress& progress,
+              MonoTime now) {
+    const ReplOffset needed = progress.needed_for(client->holds.seen(commit), written);
+    client->holds.seen_[HoldState::index_of(commit)] = kBeforeAllOffsets;
+    client->holds.set(HoldState::kUnsettled, std::ranges::max(client->holds.seen_) != kBeforeAllOffsets);
+    if (needed <= progress.committed) return false;
+    hold_part(commit, client, needed, now);
+    return true;
   }
   // Like `hold`, but moves an existing hold to `offset`. Its timeout does not restart.
   void extend(Commit commit, const Handle& client, ReplOffset offset, MonoTime now) {

@@ -2,8 +2,9 @@
 // acknowledged it. A reply that reveals such a key can then be held until the commit.
 //
 // A fixed table maps each hash bucket to the replication offset of its last change. Any number of commits can
-// therefore be in progress, and a commit takes constant time. An unchanged key that shares a bucket with a
-// changed key also counts as uncommitted, which is safe.
+// therefore be in progress, and a commit takes constant time. A bucket also stores a few more bits of the
+// changed key's hash, which tell most other keys apart from it. Once two keys have uncommitted changes in one
+// bucket, all of its keys count as uncommitted, which is safe.
 #pragma once
 
 #include <utility>
@@ -20,7 +21,7 @@ class UncommittedKeys {
   // Forgets all changes, but keeps the table.
   void clear();
   // Records a change to the key with this hash. The table must be enabled.
-  void add(std::uint64_t hash) { mark(hash % kBuckets); }
+  void add(std::uint64_t hash);
   // Assigns the replication offset `end` to all changes recorded since the last call. A key changes before
   // its command is propagated, so `add` cannot know the offset. A change stays uncommitted at least until it
   // has an offset.
@@ -28,10 +29,20 @@ class UncommittedKeys {
   // Treats all changes up to `offset` as committed. With a negative offset, every key counts as uncommitted.
   void commit(ReplOffset offset) { committed_ = offset; }
 
-  [[nodiscard]] bool empty() const { return pending_.empty() && latest_ <= committed_; }
-  [[nodiscard]] bool has(std::uint64_t hash) const {
-    return !empty() && (is_marked(hash % kBuckets) || is_marked(kAllKeys));
+  // Returns an offset that is not before the last change of the key with this hash, if that change is
+  // uncommitted. It is kPendingOffset until the change has its offset. The table must be enabled.
+  [[nodiscard]] ReplOffset last_change(std::uint64_t hash) const {
+    const std::uint32_t bucket = hash % kBuckets;
+    const bool matches = tags_[bucket] == kAnyTag || tags_[bucket] == tag_of(hash);
+    return std::max(matches ? changed_at_[bucket] : ReplOffset{}, changed_at_[kAllKeys]);
   }
+  // Returns the same for all keys together.
+  [[nodiscard]] ReplOffset last_change() const { return pending_.empty() ? latest_ : kPendingOffset; }
+  [[nodiscard]] bool is_uncommitted(ReplOffset change) const { return change > committed_; }
+  [[nodiscard]] bool empty() const { return !is_uncommitted(last_change()); }
+  [[nodiscard]] bool has(std::uint64_t hash) const { return !empty() && is_uncommitted(last_change(hash)); }
+  // Returns the total number of buckets that assign_offset has given an offset.
+  [[nodiscard]] std::uint64_t changes() const { return changes_; }
 
  protected:
   static constexpr std::uint32_t kBuckets = 1U << 16;
@@ -41,13 +52,18 @@ class UncommittedKeys {
   void mark(std::uint32_t bucket) {
     if (std::exchange(changed_at_[bucket], kPendingOffset) != kPendingOffset) pending_.push_back(bucket);
   }
-  [[nodiscard]] bool is_marked(std::uint32_t bucket) const { return changed_at_[bucket] > committed_; }
+  [[nodiscard]] ReplOffset last_library_change() const { return changed_at_[kLibraries]; }
 
  private:
+  static constexpr std::uint8_t kAnyTag = 0;
+  static std::uint8_t tag_of(std::uint64_t hash) { return static_cast<std::uint8_t>(hash / kBuckets); }
+
   std::vector<ReplOffset> changed_at_;
+  std::vector<std::uint8_t> tags_;
   std::vector<std::uint32_t> pending_;  // These buckets have changed since the last assign_offset.
   ReplOffset latest_;                   // This is the highest offset assigned to a bucket.
   ReplOffset committed_;
+  std::uint64_t changes_ = 0;
 };
 
 }  // namespace skein

@@ -18,7 +18,7 @@ class BlockedRetry {
     const Turn& turn;
     TimeBudget& time;
   };
-  explicit BlockedRetry(Parts parts) : parts_(parts) {}
+  explicit BlockedRetry(Parts parts);
 
   void resume(SuspendReason reason);
   [[nodiscard]] bool has_ready_keys() const {
@@ -30,9 +30,6 @@ class BlockedRetry {
   // Retries one blocked command. If the command completes while the write lease allows writes,
   // `may_have_written` is set to true. Otherwise the flag is left unchanged.
   void retry(SuspendedCall& wait, const std::string_view* ready_key, bool& may_have_written);
-  // Runs a command that has waited for the read lease like a new request. Unlike with `retry`, its reply is
-  // held only if its own keys are uncommitted, so a frozen replica does not stop other reads.
-  void run_as_new(SuspendedCall& wait);
 
   Parts parts_;
 };

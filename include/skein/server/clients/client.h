@@ -47,8 +47,6 @@ class Client final : public Peer, public OutputObserver {
     bool is_open = false;   // It is being served, and ReplyGate has not seen all of its new replies.
     bool starved = false;   // the input ends inside a request
     bool only_read = true;  // its replies need not wait for the turn's end
-    // Not zero if a reply shows data that can still be lost. ReplyGate sets one bit for each commit source.
-    std::uint8_t shows_uncommitted = 0;
   };
   Turn turn;
   // The first `bytes` of the client's input had arrived by this time. ReadLeaseGate sets it when needed.

@@ -142,7 +142,7 @@ class Replicas {
  private:
   // replicas.cc
   // Of which this offset is at or behind `written`.
-  [[nodiscard]] std::uint64_t count_in_sync(ReplOffset ReplicaSession::*stands, ReplOffset written) const;
+  [[nodiscard]] std::uint64_t count_in_sync(ReplOffset ReplicaSession::* stands, ReplOffset written) const;
   [[nodiscard]] bool take_over(Session& session, const SyncRequest& request);
   void tell_refusal(const Session& session, const SyncRequest& request, SyncVerdict verdict);
   void admit(Follower& follower);
@@ -184,6 +184,7 @@ class Replicas {
   void lower(PeerAge age, const std::string& by);
   void warn_of_note(const Error& error);
   void tell_oldest_peer();
+  void tell_commit_offset();
   void fill_peers(ReplicationFacts& facts, MonoTime now) const;
 
   // replicas_modules.cc
@@ -272,6 +273,8 @@ class Replicas {
   LogLimiter refusal_log_{seconds{60}};
   std::optional<PeerAge> told_oldest_;  // by the stream, since the last Skein has come
   bool has_told_oldest_ = false;        // ever
+  std::optional<ReplOffset> told_commit_offset_;
+  bool has_new_replica_ = false;  // A replica has begun to read the stream since that offset was sent.
   ModulePeers module_peers_;
   std::string module_peers_path_;  // The file that holds them, or empty.
   bool has_had_module_peers_ = false;

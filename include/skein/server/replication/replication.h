@@ -79,6 +79,7 @@ class Replication final : public ReplicationActions,
   void acknowledge_to_primary() override;
   void on_primary_oldest_peer(PeerAge age) override { primary_oldest_peer_ = age; }
   void on_primary_module_peers(std::string_view text) override;
+  void on_primary_commit_offset(std::optional<ReplOffset> offset) override;
   [[nodiscard]] bool stream_keeps_emptied_root() const override {
     return link_->primary_modules().keeps_emptied_root;
   }
@@ -220,6 +221,7 @@ class Replication final : public ReplicationActions,
   Replicas replicas_;
   std::shared_ptr<PrimaryLink> link_;  // Its pending operations hold weak references.
   int resumed_db_ = -1;  // where the stream stood that a replica will go on with, as it follows nobody yet
+  std::optional<ReplOffset> primary_commit_offset_;
   PeerAge primary_oldest_peer_ = PeerAge::kCurrent;  // as the stream of the present primary has told
   Handover handover_;
   bool discards_after_loading_ = false;

@@ -100,6 +100,8 @@ class ReplicationOwner {
   [[nodiscard]] virtual bool commits_synchronously() const = 0;
   // Returns the offset that all members have reached, if this node is a synchronous primary that knows it.
   [[nodiscard]] virtual std::optional<ReplOffset> commit_offset() const = 0;
+  // Returns how many bytes at the end of the stream are uncommitted and limited by the write window.
+  [[nodiscard]] virtual std::size_t bytes_in_window() const = 0;
   // Returns whether this synchronous primary refuses writes until another replica is in sync.
   [[nodiscard]] virtual bool lacks_sync_replicas() const = 0;
   // Called when the keys of a synchronous node have been replaced outside the stream.

@@ -22,13 +22,42 @@ void SyncCommit::update(MonoTime now, nanoseconds executed) {
   links_.clear();
   const auto end = parts_.read_links(links_) ? std::nullopt : std::optional(parts_.stream.end());
   if (apply(node_->sync.commit(links_, end, executed, now), !end, in_script())) parts_.lease.update_clients();
+  // Replication offsets can start over while a primary restores its data from a replica.
+  if (is_on() && end) return update_window(now);
+  if (window_.limit() != kAllOffsets) window_ = {};
+  gate_.set_write_limit(kAllOffsets);
+}
+
+void SyncCommit::update_window(MonoTime now) {
+  window_.update(progress_at(parts_.stream.end()), reads_.changes(), state().round_trip, now);
+  gate_.set_write_limit(has_window() ? window_.limit() : kAllOffsets);
+  if (!gate_.held().empty(Commit::kWindow)) report_slow_commits(now);
+}
+
+std::size_t SyncCommit::bytes_in_window() const {
+  const bool is_limited = has_window() && window_.limit() != kAllOffsets;
+  return is_limited
+             ? static_cast<std::size_t>(std::max<std::int64_t>(parts_.stream.end() - window_.start(), 0))
+             : 0;
+}
+
+// The window is also full while a bulk load gains speed, which is not worth a log line.
+void SyncCommit::report_slow_commits(MonoTime now) {
+  if (now < next_slow_report_ || window_.limit() != window_.start() ||
+      window_.age(now) < WriteWindow::kMaxAge)
+    return;
+  next_slow_report_ = now + std::chrono::minutes{1};
+  parts_.log.notice(fmt::format(
+      "Slowing down {} clients that pipeline writes, because the in-sync replicas are {} ms behind. The clients "
+      "continue at the pace of the slowest replica. If this persists, check the replicas' CPU, disks and network.",
+      gate_.held().all(Commit::kWindow).size(), window_.age(now) / milliseconds{1}));
 }
 
 void SyncCommit::on_cluster_input() {
   if (node_ == nullptr) return;
   const MonoTime now = read_boot_clock();
   update(now);
-  settle(*node_, now, parts_.config->cluster_allow_reads_when_down, in_script());
+  settle(node_->settings().node_timeout, now);
   if (!gate_.held().all(Commit::kClaim).empty()) settle_claim_holds(now);
 }
 
@@ -48,18 +77,22 @@ void SyncCommit::on_mode_changed() {
   // of tracked keys fail, so expirations are then not tracked. That is safe because the keys expire on the
   // replicas at the same time.
   reads_.set_tracking(is_on(), state().lacks_replicas ? KeyEvents::kAll & ~kEventsByTime : KeyEvents::kAll);
+  if (!has_window()) gate_.set_write_limit(kAllOffsets);
   gate_.set_source(Commit::kInSyncSet, is_on() ? this : nullptr);
   parts_.gates.set(GateCause::kFewSyncReplicas, state().lacks_replicas);
 }
 
 void SyncCommit::drop_all() {
+  window_ = {};
   report_dropped(gate_.abandon(Commit::kInSyncSet), "the shard has chosen a new primary");
 }
 
 void SyncCommit::drop_overdue(MonoTime since) {
-  const auto expired = gate_.held().expire(Commit::kInSyncSet, since);
-  for (const auto& hold : expired) gate_.drop(*hold.client);
-  report_dropped(expired.size(), "the replicas have not acknowledged within twice the node timeout");
+  for (const Commit commit : {Commit::kInSyncSet, Commit::kWindow}) {
+    const auto expired = gate_.held().expire(commit, since);
+    for (const auto& hold : expired) gate_.drop(*hold.client);
+    report_dropped(expired.size(), "the replicas have not acknowledged within twice the node timeout");
+  }
 }
 
 // Returns the length of this event loop iteration if it has added to the stream, and otherwise zero. A script
@@ -79,7 +112,7 @@ void SyncCommit::on_end_of_turn() {
 }
 
 bool SyncCommit::refuses_read(int db, const Command& command, std::span<const std::string_view> arguments) {
-  if (!refuses_uncommitted_reads() || !reads_.used_by(db, command, arguments, true)) return false;
+  if (!refuses_uncommitted_reads() || !reads_.shown_by(db, command, arguments)) return false;
   node_->sync.on_read_refused();
   return true;
 }
@@ -103,6 +136,7 @@ std::optional<CommitFigures> SyncCommit::figures() const {
                         .lag_bytes = parts_.stream.end() - committed,
                         .lag = std::chrono::duration_cast<milliseconds>(
                             now - gate_.held().oldest(Commit::kInSyncSet, now)),
+                        .throttled_clients = gate_.held().all(Commit::kWindow).size(),
                         .dropped_clients = dropped_clients_};
   for (const auto& hold : gate_.held().all(Commit::kInSyncSet)) {
     ++figures.held_clients;

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include <skein/command/call.h>
-#include <skein/dispatch/transactions.h>
+#include <skein/server/clients/client.h>
 
 namespace skein {
 
@@ -13,55 +13,54 @@ void UncommittedReads::set_tracking(bool on, KeyEvents::Mask events) {
   if (on != std::exchange(sees_calls_, on)) on ? calls_.listen(*this) : calls_.stop(*this);
 }
 
-bool UncommittedReads::shows_libraries(const Command& command) const {
-  // Return false for commands that are allowed during a busy script, such as SCRIPT KILL, because their
-  // replies must not wait.
-  return (command.categories & category::kScripting) != 0 && (command.gates & gate::kBusy) != 0 && !empty() &&
-         is_marked(kLibraries);
-}
-
 void UncommittedReads::on_called(const Call& call) {
   const Command& command = call.command;
+  // The function libraries have no key events.
   if ((command.categories & category::kScripting) != 0 && command.is(flag::kWrite) &&
       !command.traits.runs_script)
     mark(kLibraries);
-  if (!call.is_of_script() || empty() || seen_by_ == call.session.id()) return;
-  if (reveals(call.session.db, command, call.arguments)) seen_by_ = call.session.id();
+  if (empty() || call.origin == CallOrigin::kPrimary) return;
+  record(call.session,
+         command.single_key && call.hinted_position != 0 && command.is(flag::kReadOnly | flag::kWrite)
+             ? last_change(call.hinted_hash)
+             : last_change_for(call.session.db, command, call.arguments));
 }
 
-// Write commands are checked too, because one that changes nothing, such as a failed SETNX, still reveals
-// data. The declared keys of a script count, because its routing depends on whether they exist.
-bool UncommittedReads::reveals(int db, const Command& command, std::span<const std::string_view> arguments) {
-  if (shows_libraries(command)) return true;
-  if (command.traits.runs_script) return used_by(db, command, arguments);
-  return command.traits.reads_by_pattern ||
-         (command.is(flag::kReadOnly | flag::kWrite) && used_by(db, command, arguments, true));
+// The declared keys of a script count here, because its redirection depends on whether they exist.
+void UncommittedReads::on_revealed(Session& session, const Command& command,
+                                   std::span<const std::string_view> arguments) {
+  if (!empty()) record(session, last_change_of_keys(session.db, command, arguments));
 }
 
-bool UncommittedReads::shown_by(const Session& session, const Prepared& request) {
-  if (request.command == nullptr || empty()) return false;
-  const Command& command = *request.command;
-  if (request.hinted && command.single_key) return has(request.hash);
-  if (seen_by_ == session.id() && (command.traits.runs_script || command.traits.executes)) {
-    seen_by_ = 0;
-    return true;
-  }
-  // An aborted EXEC reveals that a watched key has changed.
-  if (command.traits.executes && session.transaction != nullptr && session.dirty_watch) return true;
-  return any_call(session, command, request.arguments, [&](const Command& called, const auto& arguments) {
-    return reveals(session.db, called, arguments);
-  });
+void UncommittedReads::on_watch_broken(Session& session) {
+  if (empty()) return;
+  for (const WatchedKey& watched : session.watched)
+    record(session, last_change(keyspace_.db(watched.db).ref(watched.key).hash));
 }
 
-bool UncommittedReads::used_by(int db, const Command& command, std::span<const std::string_view> arguments,
-                               bool if_keyless) {
+void UncommittedReads::record(Session& session, ReplOffset change) const {
+  if (is_uncommitted(change) && session.peer() != nullptr) Client::of(session).holds.on_seen(commit_, change);
+}
+
+// Write commands count too, because one that changes nothing, such as a failed SETNX, still reveals data.
+ReplOffset UncommittedReads::last_change_for(int db, const Command& command,
+                                             std::span<const std::string_view> arguments) {
+  if (command.traits.reads_libraries) return last_library_change();
+  if (command.traits.reads_by_pattern) return last_change();
+  if (command.traits.runs_script || !command.is(flag::kReadOnly | flag::kWrite)) return kBeforeAllOffsets;
+  const ReplOffset change = last_change_of_keys(db, command, arguments);
+  // A command without keys, such as DBSIZE, can use any key.
+  return found_.empty() ? last_change() : change;
+}
+
+ReplOffset UncommittedReads::last_change_of_keys(int db, const Command& command,
+                                                 std::span<const std::string_view> arguments) {
   found_.clear();
-  if (command.traits.reads_by_pattern || !find_keys(command, arguments, found_)) return true;
-  if (found_.empty()) return if_keyless;
-  const auto changed = [&](const FoundKey& key) {
-    return has(keyspace_.db(db).ref(arguments[key.position]).hash);
-  };
-  return std::ranges::any_of(found_, changed);
+  if (!find_keys(command, arguments, found_)) return last_change();
+  ReplOffset change = kBeforeAllOffsets;
+  for (const FoundKey& key : found_)
+    change = std::max(change, last_change(keyspace_.db(db).ref(arguments[key.position]).hash));
+  return change;
 }
 
 }  // namespace skein

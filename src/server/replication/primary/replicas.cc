@@ -194,6 +194,7 @@ void Replicas::tell_refusal(const Session& session, const SyncRequest& request, 
 void Replicas::go_on(Follower& follower, ReplOffset at) {
   const Session& session = follower.session;
   if (follower.facts().is_skein) told_oldest_.reset();
+  has_new_replica_ = true;
   if (!follower.facts().modules.empty()) has_told_module_peers_ = false;
   follower.caught_up = true;  // it was let in by the backlog, within which its limit never is
   follower.stream.emplace(parts_.log.read_from(at));
@@ -342,7 +343,7 @@ std::uint64_t Replicas::good_count(Now now) const {
   return good;
 }
 
-std::uint64_t Replicas::count_in_sync(ReplOffset ReplicaSession::*stands, ReplOffset written) const {
+std::uint64_t Replicas::count_in_sync(ReplOffset ReplicaSession::* stands, ReplOffset written) const {
   return static_cast<std::uint64_t>(
       std::count_if(followers_.begin(), followers_.end(), [&](const auto& follower) {
         return !follower->doomed && follower->facts().has_data_set() && follower->facts().*stands >= written;

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
+#include <skein/base/wire_words.h>
 #include <skein/command/table/command.h>
 #include <skein/config/config.h>
 #include <skein/server/clients/client_turns.h>
@@ -28,6 +29,8 @@ constexpr std::size_t kNearEnd = 256 * 1024;
 constexpr std::size_t kSpillStep = 4 * 1024 * 1024;
 // A replica that has this many times its limit on disk writes slower than we do for good.
 constexpr std::uint64_t kSpillLimits = 16;
+// Replicas are told the commit offset again when it has advanced by this many bytes.
+constexpr std::int64_t kCommitOffsetStep = std::int64_t{256} << 10;
 
 LagLimit limit_of(const Config& config) {
   const OutputLimit& limit = config->client_output_buffer_limit[kReplicaClients];
@@ -45,6 +48,7 @@ void Replicas::flush() {
   }
   if (followers_.empty()) return;
   if (!held) tell_oldest_peer();
+  if (!held) tell_commit_offset();
   for (const auto& follower : followers_) {
     if (follower->doomed) continue;
     push(*follower);
@@ -52,6 +56,24 @@ void Replicas::flush() {
     note_owed(*follower);
   }
   remove_doomed();
+}
+
+// Members can differ by all uncommitted writes. Each keeps the stream from the offset that it was last told,
+// so that the others can resync partially if it is promoted. An empty offset ends that.
+void Replicas::tell_commit_offset() {
+  const std::optional<ReplOffset> committed = parts_.node.commit_offset();
+  const auto is_synchronous = [](const auto& follower) {
+    return follower->stream && !follower->facts().token.empty();
+  };
+  const bool is_due =
+      told_commit_offset_
+          ? !committed || *committed - *told_commit_offset_ >= kCommitOffsetStep || has_new_replica_
+          : committed && std::ranges::count_if(followers_, is_synchronous) > 1;
+  if (!is_due) return;
+  if (!owner_.follows_primary())
+    parts_.feed.add_capability(wire_words::kCommittedIs, committed ? std::to_string(committed->value) : "");
+  told_commit_offset_ = committed;
+  has_new_replica_ = false;
 }
 
 void Replicas::on_writable(Session& session) {
@@ -203,8 +225,9 @@ void Replicas::hold_to_limit(Follower& follower) {
   MonoTime& above_since = follower.session.above_soft_limit;
   const MonoTime now = read_boot_clock();
   follower.missed = std::min(follower.missed, behind);
-  const LagVerdict verdict =
-      judge_lag(behind - follower.missed, limit, parts_.log.backlog_limit(), above_since, now);
+  // Uncommitted writes do not count, so a member of the in-sync set is never disconnected by the limit.
+  const std::size_t excused = std::clamp(parts_.node.bytes_in_window(), follower.missed, behind);
+  const LagVerdict verdict = judge_lag(behind - excused, limit, parts_.log.backlog_limit(), above_since, now);
   if (is_over(verdict)) {
     cut_by_limit(follower);
   } else if (verdict == LagVerdict::kWithin) {

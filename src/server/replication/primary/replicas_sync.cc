@@ -233,6 +233,7 @@ void Replicas::attach(Follower& follower, const std::shared_ptr<SyncSnapshot>& s
   if (!follower.facts().rdb_only) follower.stream.emplace(parts_.log.read_from(snapshot->at));
   begin_check(follower, snapshot->at);
   if (follower.facts().is_skein) told_oldest_.reset();
+  has_new_replica_ = true;
   if (!follower.facts().modules.empty()) has_told_module_peers_ = false;
   if (snapshot->kind == Kind::kStream) {
     follower.facts().phase = Phase::kReceivingSnapshot;

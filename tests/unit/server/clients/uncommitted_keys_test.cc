@@ -16,7 +16,7 @@ class UncommittedKeysTest : public testing::Test {
   }
   Keyspace keyspace_{1, false, 1};
   CallListeners calls_;
-  UncommittedReads keys_{keyspace_, calls_};
+  UncommittedReads keys_{Commit::kInSyncSet, keyspace_, calls_};
 };
 
 TEST_F(UncommittedKeysTest, AKeyIsCommittedWithItsLastChange) {

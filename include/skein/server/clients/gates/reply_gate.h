@@ -1,10 +1,11 @@
-// Connects HeldReplies (replication/commit/held_replies.h) to the server's clients. It decides which replies
-// need a hold, and wakes or disconnects a client when its hold ends.
+// Connects HeldReplies (replication/commit/held_replies.h) to the server's clients. It starts the holds
+// that their replies need, enforces the write window, and wakes or disconnects a client when its hold ends.
 #pragma once
 
 #include <optional>
 #include <span>
 
+#include <skein/dispatch/dispatcher.h>
 #include <skein/replication/commit/commit_machine.h>
 #include <skein/server/clients/clients.h>
 #include <skein/server/clients/gates/uncommitted_reads.h>
@@ -29,12 +30,12 @@ class ReplyGate {
       : clients_(clients),
         facts_(facts),
         turn_(turn),
-        tracks_{{{Commit::kDurable, 1, UncommittedReads(keyspace, calls)},
-                 {Commit::kInSyncSet, 2, UncommittedReads(keyspace, calls)}}} {}
+        tracks_{{{Commit::kDurable, UncommittedReads(Commit::kDurable, keyspace, calls)},
+                 {Commit::kInSyncSet, UncommittedReads(Commit::kInSyncSet, keyspace, calls)}}} {}
 
   // Makes replies wait for the commit offset of `source`. With nullptr, new replies do not wait for it.
   void set_source(Commit commit, const CommitSource* source);
-  [[nodiscard]] UncommittedReads& keys(Commit commit) { return track_of(commit).keys; }
+  [[nodiscard]] UncommittedReads& keys(Commit commit);
   [[nodiscard]] Held& held() { return held_; }
 
   // Returns true if this is a cluster node whose lease lets writes execute now. Such a write needs another
@@ -46,24 +47,30 @@ class ReplyGate {
   static void note_write(Client& client, const Command* command) {
     if (command != nullptr && (command->gates & gate::kLease) != 0) client.holds.require_lease();
   }
-  // Like note_write, but skips EXEC, which before_request has already handled.
+  // Like note_write, but skips EXEC, which before_request has handled.
   static void note_batched_write(Client& client, const Command* command) {
     if (command != nullptr && !command->traits.executes) note_write(client, command);
   }
-  // Inspects an EXEC before it runs, because its queued commands are gone afterwards.
-  void before_request(Client& client, const Prepared& request) {
-    if (request.command != nullptr && request.command->traits.executes) [[unlikely]]
-      before_exec(client, request);
+  // Returns whether the client's next command may run now. If not, the client stops until the write window
+  // has reached its last write. EXEC is inspected here, because its queued commands are gone afterwards.
+  [[nodiscard]] bool before_request(Client& client, const Command* command) {
+    if (command == nullptr || (command->gates & gate::kPauseWrite) == 0) return true;
+    if (std::max(client.session.written, client.session.published) > write_limit_ && stop_writer(client))
+        [[unlikely]]
+      return false;
+    if (command->traits.executes) [[unlikely]]
+      before_exec(client, *command);
+    return true;
   }
-  // Records whether the reply to `request` shows uncommitted data. The hold starts in end_turn.
-  void after_request(Client& client, const Prepared& request) {
-    if (has_source_) [[unlikely]]
-      note_uncommitted(client, &request);
+  // Sets the end of the write window, and resumes the clients whose last write lies within it.
+  void set_write_limit(ReplOffset limit);
+  // Returns whether the replication stream extends beyond the write window.
+  [[nodiscard]] bool is_window_full() const;
+  // Holds the client's new replies until all that it has seen and written is committed. end_turn does this
+  // too, so an earlier call only lets the replies wait for an earlier offset.
+  void settle(Client& client) {
+    if (has_source_ || client.holds.is_unsettled()) hold_uncommitted(client);
   }
-  // Like after_request, for a request that runs outside a batch. The hold starts at once.
-  void after_delayed_request(Client& client, const Prepared& request);
-  // Holds the reply to a blocked command that has just completed, if any write is uncommitted.
-  void after_wait(Client& client);
   // Returns whether the output of a closed client waits for no commit and no lease. Call it between turns.
   [[nodiscard]] bool is_released(Client& client);
   // Starts the holds that the clients served in this event loop iteration need.
@@ -88,21 +95,21 @@ class ReplyGate {
  private:
   struct Track {
     Commit commit;
-    std::uint8_t bit;  // In Client::Turn::shows_uncommitted.
     UncommittedReads keys;
     const CommitSource* source = nullptr;
   };
 
-  Track& track_of(Commit commit) { return tracks_[commit == Commit::kDurable ? 0 : 1]; }
+  auto& track_of(this auto& self, Commit commit) { return self.tracks_[commit == Commit::kDurable ? 0 : 1]; }
   void hold_uncommitted(Client& client);
-  void before_exec(Client& client, const Prepared& request);
-  void note_uncommitted(Client& client, const Prepared* request);
+  void before_exec(Client& client, const Command& exec);
+  bool stop_writer(Client& client);
   void update_holds(Client& client, std::optional<bool>& has_lease);
 
   Clients& clients_;
   const NodeFacts& facts_;
   const Turn& turn_;
   bool has_source_ = false;
+  ReplOffset write_limit_ = kAllOffsets;
   Held held_;
   std::array<Track, 2> tracks_;
 };

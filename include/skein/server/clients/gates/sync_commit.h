@@ -2,6 +2,7 @@
 // state machine, and releases replies, disconnects clients or refuses commands as CommitMachine decides.
 #pragma once
 
+#include <skein/replication/commit/write_window.h>
 #include <skein/server/clients/client_turns.h>
 #include <skein/server/clients/gates/gate_mask.h>
 #include <skein/services/info_facts.h>
@@ -42,6 +43,8 @@ class SyncCommit final : private CommitSource, public CommitMachine {
   // too few replicas are available to acknowledge that write.
   [[nodiscard]] bool refuses_read(int db, const Command& command,
                                   std::span<const std::string_view> arguments);
+  // Returns the size of the uncommitted part of the stream, if the write window limits it. Otherwise it is 0.
+  [[nodiscard]] std::size_t bytes_in_window() const;
   [[nodiscard]] std::optional<CommitFigures> figures() const;
 
  private:
@@ -53,6 +56,10 @@ class SyncCommit final : private CommitSource, public CommitMachine {
   [[nodiscard]] bool in_script() const { return parts_.keyspace.context().rules.is_call_suspended; }
   void update(MonoTime now, nanoseconds executed = {});
   [[nodiscard]] nanoseconds take_execution_time(MonoTime now);
+  // While writes are refused, nothing may commit for a long time, and only Pub/Sub messages would wait.
+  [[nodiscard]] bool has_window() const { return is_on() && !state().lacks_replicas; }
+  void update_window(MonoTime now);
+  void report_slow_commits(MonoTime now);
   void settle_claim_holds(MonoTime now);
   void report_dropped(std::size_t clients, std::string_view why);
 
@@ -66,6 +73,8 @@ class SyncCommit final : private CommitSource, public CommitMachine {
   MonoTime turn_ended_{};
   nanoseconds busy_for_{0};
   ReplOffset timed_until_;
+  WriteWindow window_;
+  MonoTime next_slow_report_{};
   std::uint64_t dropped_clients_ = 0;
 };
 
