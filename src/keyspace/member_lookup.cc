@@ -24,7 +24,7 @@ double MemberLookup::find(std::string_view member) const {
     return static_cast<const SortedSet*>(object_)->score(member).value_or(kMissingMember);
   if (encoding_ == Encoding::kSetTable) return one_if(static_cast<const FieldTable*>(object_)->has(member));
   if (encoding_ == Encoding::kIntset) {
-    const auto number = as_integer(member);
+    auto number = as_integer(member);
     return one_if(number && packed::Intset(bytes_).has(*number));
   }
   const bool is_set = encoding_ == Encoding::kPackedSet;

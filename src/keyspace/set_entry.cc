@@ -22,7 +22,7 @@ using packed::SearchValue;
 bool SetView::has(std::string_view member) const {
   if (table_ != nullptr) return table_->has(member);
   if (holds_integers_) {
-    const auto number = as_integer(member);
+    auto number = as_integer(member);
     return number && packed::Intset(bytes_).has(*number);
   }
   const Listpack list(bytes_);
@@ -54,7 +54,7 @@ void SetEditor::widen(std::string_view member) {
 
 bool SetEditor::put(std::string_view member) {
   if (entry_ != nullptr && table() != nullptr) return table()->put(member);
-  const auto number = as_integer(member);
+  auto number = as_integer(member);
   if (entry_ == nullptr) {
     entry_ = number ? Entry::create(key_, Encoding::kIntset, packed::empty_intset(), std::nullopt)
                     : Entry::create(key_, Encoding::kPackedSet, packed::empty_listpack(), std::nullopt);
@@ -90,7 +90,7 @@ std::size_t SetEditor::fill_intset(std::span<const std::string_view> members) {
   std::size_t count = before;
   std::size_t consumed = 0;
   for (; consumed < members.size(); ++consumed) {
-    const auto number = as_integer(members[consumed]);
+    auto number = as_integer(members[consumed]);
     if (!number) break;
     if (packed::insert(packed_, *number) && ++count > rules_.set_integers) {
       unpack(members.size());
@@ -162,7 +162,7 @@ bool SetEditor::erase(std::string_view member) {
   if (entry_ == nullptr) return false;
   if (table() != nullptr) return table()->erase(member);
   if (entry_->encoding() == Encoding::kIntset) {
-    const auto number = as_integer(member);
+    auto number = as_integer(member);
     const auto found = number ? packed::Intset(packed_bytes(*entry_)).find(*number) : packed::Intset::Found{};
     if (!found.exists) return false;
     const std::size_t bytes = packed::erase_at(entry_->mutable_bytes(), found.index);
@@ -191,7 +191,7 @@ Entry* create_set(std::string_view key, std::span<const ScoredMember> members, c
   if (count == 0) return nullptr;
   std::vector<std::int64_t> numbers;
   for (std::size_t i = 0; count <= rules.set_integers && i < count; ++i) {
-    const auto number = as_integer(members[i].member);
+    auto number = as_integer(members[i].member);
     if (!number) break;
     numbers.push_back(*number);
   }

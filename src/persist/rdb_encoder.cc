@@ -125,7 +125,9 @@ bool Encoder::as_compressed(std::string_view bytes) {
 }
 
 void Encoder::string(std::string_view bytes) {
-  if (const auto number = as_number(bytes); number && as_small_integer(*number)) return;
+  // GCC 16 copies a const optional through memory, which stalls the CPU and makes this function three times
+  // slower.
+  if (auto number = as_number(bytes); number && as_small_integer(*number)) return;
   if (options_.compress && bytes.size() >= kShortestCompressed && as_compressed(bytes)) return;
   if (bytes.size() < 64) [[likely]] {
     make_room(1 + bytes.size());

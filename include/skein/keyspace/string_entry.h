@@ -34,14 +34,14 @@ inline constexpr std::size_t kEmbstrLimit = 44;
 // copied.
 [[nodiscard]] inline Entry* create_string(std::string_view key, std::string_view text,
                                           std::optional<UnixMillis> expiry, OwnedBytes&& own = {}) {
-  if (const auto number = as_integer(text)) return Entry::create_integer(key, *number, expiry);
+  if (auto number = as_integer(text)) return Entry::create_integer(key, *number, expiry);
   return Entry::create(key, encoding_of_text(text.size()), text, expiry, std::move(own));
 }
 
 // Each returns the entry to use from now on, as Entry's functions do.
 [[nodiscard]] inline Entry* assign_string(Entry* entry, std::string_view text, bool keep_expiry,
                                           OwnedBytes&& own = {}) {
-  if (const auto number = as_integer(text)) return Entry::assign_integer(entry, *number, keep_expiry);
+  if (auto number = as_integer(text)) return Entry::assign_integer(entry, *number, keep_expiry);
   return Entry::assign(entry, encoding_of_text(text.size()), text, keep_expiry, std::move(own));
 }
 // Text stays text even where it reads as a number. The expiry stays.

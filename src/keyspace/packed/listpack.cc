@@ -134,7 +134,7 @@ SearchValue::SearchValue(std::string_view text) : text_(text), number_(as_number
 
 std::size_t element_size(std::string_view text) {
   std::size_t size;
-  if (const auto number = as_number(text)) {
+  if (auto number = as_number(text)) {
     size = number_size(*number);
   } else {
     size = text.size() + (text.size() < 64 ? 1 : text.size() < 4096 ? 2 : 5);
@@ -166,7 +166,7 @@ void put_element(std::int64_t n, Put&& put) {
 
 template <typename Put>
 void put_element(std::string_view text, Put&& put) {
-  if (const auto number = as_number(text)) return put_element(*number, put);
+  if (auto number = as_number(text)) return put_element(*number, put);
   char head[5];
   std::size_t size = 1;
   if (text.size() < 64) {
