@@ -152,7 +152,9 @@ void Replication::keep_uncommitted() {
   const std::optional<ReplOffset> committed = owner_.commit_offset();
   // A promoted replica needs its predecessor's commit offset until the other members have caught up.
   if (committed || (!follows_primary() && !owner_.commits_synchronously())) primary_commit_offset_.reset();
-  log_.keep_from(committed && replicas_.count() > 0 ? committed : primary_commit_offset_);
+  if (committed && replicas_.count() > 0) return log_.keep_from(committed);
+  const bool is_asynchronous = follows_primary() && owner_.source_token().empty();
+  log_.keep_from(is_asynchronous ? std::nullopt : primary_commit_offset_);
 }
 
 void Replication::on_primary_commit_offset(std::optional<ReplOffset> offset) {

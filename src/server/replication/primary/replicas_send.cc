@@ -59,19 +59,19 @@ void Replicas::flush() {
 }
 
 // Members can differ by all uncommitted writes. Each keeps the stream from the offset that it was last told,
-// so that the others can resync partially if it is promoted. An empty offset ends that.
+// so that the others can resync partially if it is promoted. A replaced primary must add nothing, or it would
+// need a full sync.
 void Replicas::tell_commit_offset() {
   const std::optional<ReplOffset> committed = parts_.node.commit_offset();
+  if (!committed || owner_.follows_primary()) return told_commit_offset_.reset();
   const auto is_synchronous = [](const auto& follower) {
     return follower->stream && !follower->facts().token.empty();
   };
-  const bool is_due =
-      told_commit_offset_
-          ? !committed || *committed - *told_commit_offset_ >= kCommitOffsetStep || has_new_replica_
-          : committed && std::ranges::count_if(followers_, is_synchronous) > 1;
+  const bool is_due = told_commit_offset_
+                          ? *committed - *told_commit_offset_ >= kCommitOffsetStep || has_new_replica_
+                          : std::ranges::count_if(followers_, is_synchronous) > 1;
   if (!is_due) return;
-  if (!owner_.follows_primary())
-    parts_.feed.add_capability(wire_words::kCommittedIs, committed ? std::to_string(committed->value) : "");
+  parts_.feed.add_capability(wire_words::kCommittedIs, std::to_string(committed->value));
   told_commit_offset_ = committed;
   has_new_replica_ = false;
 }
