@@ -133,6 +133,8 @@ target_include_directories(unit_server PRIVATE ${CMAKE_SOURCE_DIR}/src/server ${
 
 file(GLOB layer_sources CONFIGURE_DEPENDS unit/*_test.cc)
 skein_test(unit_layers AREA lint SOURCES ${layer_sources} LIBS skein_base)
+# With -Og, GCC reports this in its own std::regex.
+target_compile_options(unit_layers PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 
 add_test(NAME format COMMAND ${CMAKE_SOURCE_DIR}/scripts/format.sh --check)
 add_test(NAME lint COMMAND ${CMAKE_SOURCE_DIR}/scripts/lint.sh)
