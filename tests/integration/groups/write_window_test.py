@@ -49,6 +49,17 @@ class WriteWindow(unittest.TestCase):
         self.assertEqual(24, behind.ask("DBSIZE"))
         self.assertEqual("1", ahead.info()["sync_full"], "only the former primary, which has no files, needs a full sync")
 
+    def test_a_primary_that_hands_over_resyncs_partially(self):
+        self.start()
+        for _ in range(3):
+            self.group.primary.ask("SET", "key", MEGABYTE)
+            successor = self.group.replicas[0]
+            successor.ask("CONFIG", "RESETSTAT")
+            successor.ask("CLUSTER", "FAILOVER")
+            wait_info(successor, group_role="primary")
+            self.group.wait_healthy()
+            self.assertEqual("0", successor.info()["sync_full"])
+
     def test_replicas_free_the_stream_once_it_is_committed(self):
         self.start(repl_backlog_size="64kb")
         for _ in range(24):

@@ -184,7 +184,7 @@ class Replicas {
   void lower(PeerAge age, const std::string& by);
   void warn_of_note(const Error& error);
   void tell_oldest_peer();
-  void tell_commit_offset();
+  void tell_commit_offset(bool is_stream_held);
   void fill_peers(ReplicationFacts& facts, MonoTime now) const;
 
   // replicas_modules.cc
@@ -274,7 +274,8 @@ class Replicas {
   std::optional<PeerAge> told_oldest_;  // by the stream, since the last Skein has come
   bool has_told_oldest_ = false;        // ever
   std::optional<ReplOffset> told_commit_offset_;
-  bool has_new_replica_ = false;  // A replica has begun to read the stream since that offset was sent.
+  bool has_new_replica_ = false;  // A replica has begun to read the stream since the last flush.
+  ReplOffset flushed_end_;
   ModulePeers module_peers_;
   std::string module_peers_path_;  // The file that holds them, or empty.
   bool has_had_module_peers_ = false;

@@ -48,7 +48,7 @@ void Replicas::flush() {
   }
   if (followers_.empty()) return;
   if (!held) tell_oldest_peer();
-  if (!held) tell_commit_offset();
+  tell_commit_offset(held);
   for (const auto& follower : followers_) {
     if (follower->doomed) continue;
     push(*follower);
@@ -59,21 +59,25 @@ void Replicas::flush() {
 }
 
 // Members can differ by all uncommitted writes. Each keeps the stream from the offset that it was last told,
-// so that the others can resync partially if it is promoted. A replaced primary must add nothing, or it would
-// need a full sync.
-void Replicas::tell_commit_offset() {
+// so that the others can resync partially if it is promoted. The offset is sent only together with other
+// additions to the stream, or to a new replica. Sent by itself at the end of a handover, it would put this
+// node ahead of its successor, and cost it a full sync.
+void Replicas::tell_commit_offset(bool is_stream_held) {
+  const bool has_grown = std::exchange(flushed_end_, parts_.log.end()) != parts_.log.end();
+  const bool has_new_replica = std::exchange(has_new_replica_, false);
   const std::optional<ReplOffset> committed = parts_.node.commit_offset();
   if (!committed || owner_.follows_primary()) return told_commit_offset_.reset();
+  if (has_new_replica && told_commit_offset_) told_commit_offset_ = *committed + -kCommitOffsetStep;
+  if (is_stream_held || (!has_grown && !has_new_replica)) return;
   const auto is_synchronous = [](const auto& follower) {
     return follower->stream && !follower->facts().token.empty();
   };
-  const bool is_due = told_commit_offset_
-                          ? *committed - *told_commit_offset_ >= kCommitOffsetStep || has_new_replica_
-                          : std::ranges::count_if(followers_, is_synchronous) > 1;
+  const bool is_due = told_commit_offset_ ? *committed - *told_commit_offset_ >= kCommitOffsetStep
+                                          : std::ranges::count_if(followers_, is_synchronous) > 1;
   if (!is_due) return;
   parts_.feed.add_capability(wire_words::kCommittedIs, std::to_string(committed->value));
   told_commit_offset_ = committed;
-  has_new_replica_ = false;
+  flushed_end_ = parts_.log.end();
 }
 
 void Replicas::on_writable(Session& session) {
