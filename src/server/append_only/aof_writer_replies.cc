@@ -87,6 +87,7 @@ void AofWriter::update_gate() {
   // Expirations are left out, because an expired key is gone after a restart even if the AOF lacks its
   // deletion.
   parts_.turns.gate().keys(Commit::kDurable).set_tracking(always, KeyEvents::kAll & ~kEventsByTime);
+  parts_.turns.gate().keys(Commit::kDurable).ignore_keyless_commands(!error_.empty());
 }
 
 bool AofWriter::refuses_dirty_reads() const {

@@ -48,7 +48,7 @@ void SyncCommit::report_slow_commits(MonoTime now) {
     return;
   next_slow_report_ = now + std::chrono::minutes{1};
   parts_.log.notice(fmt::format(
-      "Slowing down {} clients that pipeline writes, because the in-sync replicas are {} ms behind. The clients "
+      "Slowing down the clients that pipeline writes ({} now), because the in-sync replicas are {} ms behind. The clients "
       "continue at the pace of the slowest replica. If this persists, check the replicas' CPU, disks and network.",
       gate_.held().all(Commit::kWindow).size(), window_.age(now) / milliseconds{1}));
 }

@@ -50,7 +50,7 @@ ReplOffset UncommittedReads::last_change_for(int db, const Command& command,
   if (command.traits.runs_script || !command.is(flag::kReadOnly | flag::kWrite)) return kBeforeAllOffsets;
   const ReplOffset change = last_change_of_keys(db, command, arguments);
   // A command without keys, such as DBSIZE, can use any key.
-  return found_.empty() ? last_change() : change;
+  return found_.empty() && !ignores_keyless_ ? last_change() : change;
 }
 
 ReplOffset UncommittedReads::last_change_of_keys(int db, const Command& command,

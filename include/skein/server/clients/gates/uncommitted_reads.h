@@ -17,6 +17,9 @@ class UncommittedReads final : public KeyListener, public CallListener, public U
 
   // Starts or stops tracking changed keys. `events` selects the keyspace events that count as changes.
   void set_tracking(bool on, KeyEvents::Mask events);
+  // While this is set, commands without keys, such as DBSIZE, count as using no key. They then stay available
+  // during an AOF error.
+  void ignore_keyless_commands(bool on) { ignores_keyless_ = on; }
   // Records that the replication stream up to `end` contains all changes so far. Does nothing while a script
   // that has written is suspended, because the script's writes are not in the stream yet.
   void on_propagated(ReplOffset end) {
@@ -48,6 +51,7 @@ class UncommittedReads final : public KeyListener, public CallListener, public U
   Keyspace& keyspace_;
   CallListeners& calls_;
   bool sees_calls_ = false;
+  bool ignores_keyless_ = false;
   std::vector<FoundKey> found_;
 };
 
