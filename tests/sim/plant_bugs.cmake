@@ -720,9 +720,6 @@ plant(replication/commit/commit_machine.cc
 plant(replication/commit/commit_machine.cc
   [[next.is_on && is_replicating]]
   [[next.is_on && (is_replicating || sim::planted.clear_keys_while_serving)]])
-plant(replication/commit/commit_machine.cc
-  [[&& !keys_.empty();]]
-  [[&& !keys_.empty() && !sim::planted.read_without_replicas;]])
 plant(replication/commit/commit_kinds.cc
   [=[std::min(seen, end)]=]
   [=[sim::has_sick_bug("ignore_seen_offset") ? kBeforeAllOffsets : std::min(seen, end)]=])

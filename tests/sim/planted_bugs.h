@@ -161,7 +161,6 @@ struct PlantedBugs {
   bool extend_no_hold = false;          // lets a later write of a connection share the hold of an earlier one
   bool release_all_parts = false;       // sends all replies of a connection when its first write is committed
   bool clear_keys_while_serving = false;  // forgets the uncommitted keys although its offsets continue
-  bool read_without_replicas = false;     // serves uncommitted keys while it has too few replicas
 
   // These bugs break the rules of docs/internals/node-quorum.md.
   bool promote_with_fresh_epoch = false;

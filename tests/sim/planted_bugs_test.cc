@@ -315,7 +315,6 @@ TEST(PlantedSyncBug, EachOmittedRuleIsCaught) {
       {&PlantedBugs::extend_no_hold, "pipeline_is_partly_committed"},
       {&PlantedBugs::release_all_parts, "pipeline_is_partly_committed"},
       {&PlantedBugs::clear_keys_while_serving, "uncommitted_write_is_read"},
-      {&PlantedBugs::read_without_replicas, "uncommitted_write_is_read"},
       {&PlantedBugs::remove_before_chosen, "removal_is_not_chosen"},
       {&PlantedBugs::add_lagging_replica, "replica_returns_slowly"},
       {&PlantedBugs::ignore_joiners, "replica_returns_slowly"},

@@ -156,8 +156,8 @@ void DataNode::answer(const WriteRequest& request, WriteReply reply) {
 bool DataNode::hold_uncommitted(const std::shared_ptr<Reply>& reply) {
   if (!commit_->is_on()) return false;
   const WriteRequest& request = reply->request;
-  connection_->holds.on_seen(Commit::kInSyncSet,
-                             uncommitted_.last_change(hash_of_key(request.slot, request.key)));
+  if (const std::uint64_t key = hash_of_key(request.slot, request.key); uncommitted_.has(key))
+    connection_->holds.on_seen(Commit::kInSyncSet, uncommitted_.last_change(key));
   if (!held_.settle(Commit::kInSyncSet, connection_, request.is_read ? ReplOffset{} : data_.offset(),
                     commit_->progress_at(data_.offset()), host_.now().mono))
     return false;
