@@ -3,10 +3,10 @@
 find_package(GTest REQUIRED)
 include(SkeinTests)
 
-# gold links the test programs faster than the default linker.
+# gold links the test programs faster than the default linker, but warns about the symbols of clang's sanitizers.
 include(CheckLinkerFlag)
 check_linker_flag(CXX -fuse-ld=gold SKEIN_HAS_GOLD)
-if(SKEIN_HAS_GOLD AND NOT CMAKE_CROSSCOMPILING)
+if(SKEIN_HAS_GOLD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT CMAKE_CROSSCOMPILING)
   add_link_options(-fuse-ld=gold)
 endif()
 
