@@ -19,9 +19,10 @@ SLOW_LINK_MBIT = 20
 
 
 @contextlib.contextmanager
-def pipelining(node: Node, requests: bytes, errors: list[bytes]) -> Iterator[None]:
-    """Sends the requests again and again, without waiting for replies. At the end, it waits until all have been answered."""
+def pipelining(node: Node, requests: bytes, stop: threading.Event, errors: list[bytes]) -> Iterator[None]:
+    """Sends the requests once, and again until `stop` is set, without waiting for replies. At the end, it waits until all are answered."""
     def send() -> None:
+        connection.sendall(requests)
         while not stop.is_set():
             connection.sendall(requests)
         connection.shutdown(socket.SHUT_WR)
@@ -30,25 +31,27 @@ def pipelining(node: Node, requests: bytes, errors: list[bytes]) -> Iterator[Non
         errors.extend({line for line in connection.makefile("rb") if line.startswith(b"-")})
 
     with node.connect(120) as client:
-        connection, stop = client.socket, threading.Event()
+        connection = client.socket
         connection.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 1 << 16)  # This shortens the wait at the end.
         threads = [threading.Thread(target=each, daemon=True) for each in (send, receive)]
         for thread in threads:
             thread.start()
         yield
-        stop.set()
         for thread in threads:
             thread.join()
 
 
-def overload(trial: Trial, target: Target, pipelines: Sequence[bytes]) -> None:
+def overload(trial: Trial, target: Target, pipelines: Sequence[bytes], repeats: bool = True) -> None:
     """Runs one client for each pipeline, and records a violation if the shard's members are affected."""
-    primary, errors = target.primary, list[bytes]()
+    primary, errors, stop = target.primary, list[bytes](), threading.Event()
+    if not repeats:
+        stop.set()
     before = primary.info()
     fewest = int(before["sync_replicas_in_sync"])
     with contextlib.ExitStack() as clients:
         for requests in pipelines:
-            clients.enter_context(pipelining(primary, requests, errors))
+            clients.enter_context(pipelining(primary, requests, stop, errors))
+        clients.callback(stop.set)
         end = time.monotonic() + LOAD_SECONDS
         while time.monotonic() < end:
             fewest = min(fewest, int(primary.info().get("sync_replicas_in_sync", 0)))
@@ -88,4 +91,4 @@ def slow_link(trial: Trial, target: Target) -> None:
 
 def burst_of_large_values(trial: Trial, target: Target) -> None:
     """Together, the clients' values exceed the replicas' default output buffer limit."""
-    overload(trial, target, [request_bytes("SET", load_key(trial, target, "target"), b"v" * (2 << 20))] * 150)
+    overload(trial, target, [request_bytes("SET", load_key(trial, target, "target"), b"v" * (2 << 20))] * 150, repeats=False)
