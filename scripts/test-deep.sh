@@ -127,6 +127,7 @@ deep_differential() {
 # As often as is promised, where every change has a few.
 deep_trials() {
   build release skein-server disk_recorder
+  SKEIN_ALL_DAMAGE=1 /usr/bin/python3 tests/integration/sync/damaged_files_test.py
   # Not by ctest, which has limits for a few.
   # shellcheck disable=SC2016  # expanded by the inner shell
   printf '%s\n' append_only power_cut folder_damage |
@@ -291,6 +292,8 @@ deep_upgrade() {
     [ $commit != 413ed43c ] || continue  # It has no synchronous replication.
     run_unskipped sync/sync_operations_test.py Upgrades.test_from_the_previous_release_with_sync_on MixedRestarts || status=1
   done
+  build_release 901008ad
+  SKEIN_PREVIOUS=$root/build/releases/901008ad/skein-server run_unskipped slots/replica_reads_test.py -k earlier_release || status=1
   return $status
 }
 

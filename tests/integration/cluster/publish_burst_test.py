@@ -140,7 +140,7 @@ class Bursts(unittest.TestCase):
         publisher.send(request_bytes("PUBLISH", "news", texts[1]))
         wait_until(lambda: link.forwarded > 3 * MEGABYTE, 60, "another part")
         has_waited, link.is_slow = not has_input(publisher), False
-        if link.longest_pause > 0.1:
+        if not has_waited and link.longest_pause > 0.1:
             self.skipTest("the machine is too busy to keep the link from stalling")
         self.assertTrue(has_waited)
         self.assertEqual(b":0\r\n", publisher.read_reply())
