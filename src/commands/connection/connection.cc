@@ -1,5 +1,7 @@
 // The connection family: PING, ECHO, SELECT, QUIT, RESET here; logging in is in
 // auth.cc, CLIENT in client*.cc.
+#include <climits>
+
 #include <skein/base/text.h>
 #include <skein/commands/connection/specs.h>
 #include <skein/pubsub/channels.h>
