@@ -61,10 +61,11 @@ class AofLoader {
     std::uint64_t size = 0;
     std::uint64_t at = 0;  // The commands start at this offset, after any RDB preamble.
   };
-  // What the comparison with the manifest has shown. It is empty except at startup.
+  // The result of checking the AOF's files against the digests and sizes in the manifest. Only the load at
+  // startup makes this check, so a later reload sees the default values.
   struct Comparison {
     std::string last_secret;      // The last file should have this secret.
-    bool has_other_file = false;  // A file is not the one that the server wrote.
+    bool has_other_file = false;  // A file was replaced or changed after the server wrote it.
     bool is_short = false;        // The last file is shorter than when it was closed.
   };
   [[nodiscard]] Result<void> compare_files(const AofDirectory& folder, const append_only::Manifest& manifest);

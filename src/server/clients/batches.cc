@@ -120,9 +120,9 @@ void Batches::refuse_input(Client& client) {
 // because it runs for every request.
 [[gnu::always_inline]] inline void Batches::run(RequestBatch::Item& item, std::size_t index) {
   Client& client = Client::of(*item.session);
+  const Command* command = item.request.command;
   // Once a request has been skipped, the client's later requests in the batch must be skipped too, even if
   // the client has been unblocked since. Otherwise they would run out of order.
-  const Command* command = item.request.command;
   if (client.batch.left_out || !may_execute(client) || !parts_.gate.before_request(client, command)) {
     client.batch.left_out = true;
     if (client.session.output().has_loans()) parts_.outputs.flush_early(client, false);

@@ -54,7 +54,7 @@ class SlowLink:
                 node.sendall(data)
                 self.forwarded += len(data)
                 if self.is_slow:
-                    time.sleep(0.01)
+                    time.sleep(0.01)  # This limits the link to about 1.6 MB/s.
                     self.longest_pause = max(self.longest_pause, time.monotonic() - began)
 
     @staticmethod
