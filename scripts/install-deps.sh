@@ -56,7 +56,6 @@ all      clang-22            22     version clang++-22
 all      clang-format-22     22     version clang-format-22
 all      clang-tidy-22       22     version clang-tidy-22
 all      libclang-rt-22-dev  -      none
-all      libbenchmark-dev    1.7    library benchmark benchmark/benchmark.h
 all      e2fsprogs           -      command mkfs.ext4
 all      git                 -      command git
 all      iptables            -      command iptables

@@ -83,7 +83,7 @@ class InstallDeps(unittest.TestCase):
     def test_levels(self) -> None:
         build, package, test, everything = map(packages_of, ("build", "package", "test", "all"))
         self.assertTrue(build < package < everything and build < test < everything)
-        self.assertLessEqual({"clang-22", "clang-format-22", "lintian", "ccache", "libbenchmark-dev", "mypy"}, everything - test)
+        self.assertLessEqual({"clang-22", "clang-format-22", "lintian", "ccache", "mypy"}, everything - test)
         self.assertIn("binutils", build)
         self.assertFalse({"g++", "build-essential", "cmake", "nodejs", "clang"} & everything)
         self.assertIn("usage:", self.run_script("tests", 2))
