@@ -451,6 +451,15 @@ plant(cluster/node/sync/link_pace.cc
   [=[if (has_moved || awaits_disk)]=]
   [=[if (has_moved || (awaits_disk && !sim::has_stall_bug("fsync_is_a_stall")))]=])
 plant(cluster/node/sync/link_pace.cc
+  [=[goal_bytes_ > kSmallWriteBytes]=]
+  [=[(goal_bytes_ > kSmallWriteBytes && !sim::has_stall_bug("large_writes_are_a_delay"))]=])
+plant(cluster/node/sync/link_pace.cc
+  [=[work_ > kSmallWriteTime]=]
+  [=[(work_ > kSmallWriteTime && !sim::has_stall_bug("slow_writes_are_a_delay"))]=])
+plant(cluster/node/sync/link_pace.cc
+  [=[std::min(lag, longest_pause_)]=]
+  [=[std::min(lag, sim::has_stall_bug("load_excuses_pauses") ? nanoseconds{0} : longest_pause_)]=])
+plant(cluster/node/sync/link_pace.cc
   [=[lacked * kTransferTimePerByte]=]
   [=[(sim::has_stall_bug("no_time_for_bytes") ? 0 : lacked) * kTransferTimePerByte]=])
 plant(cluster/node/sync/link_pace.cc
@@ -921,8 +930,8 @@ plant(cluster/node/sync/commit_tracker.cc
   [[since_last > kSlowAfter]]
   [[since_last > kSlowAfter && !sim::has_sick_bug("slow_forever")]])
 plant(cluster/node/sync/commit_tracker.cc
-  [[replica.last_lag > kDelayedAck]]
-  [[(replica.last_lag > kDelayedAck || sim::has_sick_bug("any_delay_is_slow"))]])
+  [[delay > kDelayedAck]]
+  [[(delay > kDelayedAck || sim::has_sick_bug("any_delay_is_slow"))]])
 plant(cluster/node/sync/in_sync_set.cc
   [[others >= settings_.min_sync_replicas]]
   [[(sim::has_sick_bug("slow_ignores_minimum") || others >= settings_.min_sync_replicas)]])

@@ -71,7 +71,9 @@ SICK_HOSTS = {f"sick-{name}": step._replace(needs=[SICK_HOST_RULE, *step.needs],
 # The disks are too small for an AOF of these loads.
 OVERLOADS = {f"overload-{name}": Step(run, [SKEIN, SICK_HOST_RULE, NO_FILES], adds_keys=True, spreads_primaries=True) for name, run in {
     "slow-replicas": overload.slow_replicas,
+    "one-slow-replica": lambda trial, target: overload.slow_replicas(trial, target, 1),
     "slow-link": overload.slow_link,
+    "one-slow-link": lambda trial, target: overload.slow_link(trial, target, 1),
     "large-values": overload.burst_of_large_values,
 }.items()}
 

@@ -159,6 +159,37 @@ void writes_queue_up(SyncStage& stage) {
   require(stage, largest > 0ms && largest < 50ms, "the round trip includes the queue");
 }
 
+// Each value takes 300 ms on the link to one replica, and no time on the other link.
+void one_link_is_overloaded(SyncStage& stage) {
+  calm_network(stage);
+  stage.primary.data().replication().set_value_size(150'000);
+  stage.replica.data().replication().limit_reads(50'000);
+  for (int write = 0; write < 40; ++write) require_commit_with_replica(stage, 1s);
+  stage.primary.data().replication().set_value_size(0);
+}
+
+// Each write takes 150 ms on the primary, and twice as long on one replica.
+void one_replica_is_overloaded(SyncStage& stage) {
+  calm_network(stage);
+  for (int write = 0; write < 40; ++write) {
+    stage.primary.set_next_write_time(150ms);
+    pause_for(stage, stage.replica, 300ms);
+    require_commit_with_replica(stage, 1s);
+  }
+}
+
+// The writes are large, but do not explain the pauses. Each pause is too short to be a stall.
+void replica_pauses_under_load(SyncStage& stage) {
+  calm_network(stage);
+  stage.primary.data().replication().set_value_size(100'000);
+  for (int write = 0; write < 40 && is_member(stage, stage.replica); ++write) {
+    pause_for(stage, stage.replica, 300ms);
+    require(stage, stage.write(stage.primary, 1s), "the write was not acknowledged");
+  }
+  stage.primary.data().replication().set_value_size(0);
+  require(stage, !is_member(stage, stage.replica), "the slow replica stayed");
+}
+
 void older_replica_pauses(SyncStage& stage) {
   stage.replica.data().replication().omit_progress_reports();
   calm_network(stage);
@@ -228,25 +259,27 @@ ClusterShape with_fsync(ClusterShape shape) {
 
 std::span<const SyncScenario> stall_scenarios() {
   using namespace stalled_member;
-  static const SyncScenario kScenarios[] = {{"replica_freezes", shard(2, 1), stalled_member::replica_freezes},
-                                            {"replica_pauses_briefly", shard(2, 1), replica_pauses_briefly},
-                                            {"primary_stalls", shard(1), primary_stalls},
-                                            {"large_value_arrives", shard(1), large_value_arrives},
-                                            {"large_value_is_applied", shard(1), large_value_is_applied},
-                                            {"replica_trickles", shard(1), replica_trickles},
-                                            {"fsync_is_slow", with_fsync(shard(1)), fsync_is_slow},
-                                            {"write_is_slow", shard(1), write_is_slow},
-                                            {"primary_stays_busy", shard(1), primary_stays_busy},
-                                            {"link_gets_longer", shard(1), link_gets_longer},
-                                            {"writes_queue_up", shard(1), writes_queue_up},
-                                            {"older_replica_pauses", shard(2, 1), older_replica_pauses},
-                                            {"last_remote_replica_pauses", shard(1), needed_replica_pauses},
-                                            {"required_replica_pauses", shard(2, 2), needed_replica_pauses},
-                                            {"both_replicas_pause", shard(2), both_replicas_pause},
-                                            {"port_is_blocked_on_shared_host", shard(1),
-                                             port_is_blocked_on_shared_host},
-                                            {"replica_stalls_repeatedly", shard(2, 1),
-                                             replica_stalls_repeatedly}};
+  static const SyncScenario kScenarios[] = {
+      {"replica_freezes", shard(2, 1), stalled_member::replica_freezes},
+      {"replica_pauses_briefly", shard(2, 1), replica_pauses_briefly},
+      {"primary_stalls", shard(1), primary_stalls},
+      {"large_value_arrives", shard(1), large_value_arrives},
+      {"large_value_is_applied", shard(1), large_value_is_applied},
+      {"replica_trickles", shard(1), replica_trickles},
+      {"fsync_is_slow", with_fsync(shard(1)), fsync_is_slow},
+      {"write_is_slow", shard(1), write_is_slow},
+      {"primary_stays_busy", shard(1), primary_stays_busy},
+      {"link_gets_longer", shard(1), link_gets_longer},
+      {"writes_queue_up", shard(1), writes_queue_up},
+      {"one_link_is_overloaded", shard(2, 1), one_link_is_overloaded},
+      {"one_replica_is_overloaded", shard(2, 1), one_replica_is_overloaded},
+      {"replica_pauses_under_load", shard(2, 1), replica_pauses_under_load},
+      {"older_replica_pauses", shard(2, 1), older_replica_pauses},
+      {"last_remote_replica_pauses", shard(1), needed_replica_pauses},
+      {"required_replica_pauses", shard(2, 2), needed_replica_pauses},
+      {"both_replicas_pause", shard(2), both_replicas_pause},
+      {"port_is_blocked_on_shared_host", shard(1), port_is_blocked_on_shared_host},
+      {"replica_stalls_repeatedly", shard(2, 1), replica_stalls_repeatedly}};
   return kScenarios;
 }
 

@@ -45,7 +45,8 @@ void CommitTracker::set_awaited(std::span<const Incarnation> awaited, MonoTime n
 void CommitTracker::advance(MonoTime now) {
   if (now <= advanced_) return;
   const nanoseconds gap = now - std::exchange(advanced_, now);
-  for (Replica& replica : replicas_) replica.pace.on_time_passed(std::min<nanoseconds>(gap, kLongestTick));
+  for (Replica& replica : replicas_)
+    replica.pace.on_time_passed(std::min<nanoseconds>(gap, kLongestTick), end_);
 }
 
 void CommitTracker::update(std::span<const ReplicaAck> links, ReplOffset end, ReplOffset sealed,
@@ -95,8 +96,8 @@ void CommitTracker::update_lag(Replica& replica, std::optional<ReplOffset> furth
   }
   replica.last_lag = updated_ - std::exchange(replica.goal_since, updated_);
   replica.goal = end_;
-  replica.pace.on_new_goal(*replica.acknowledged, end_);
   note_delay(replica);
+  replica.pace.on_new_goal(*replica.acknowledged, end_);
 }
 
 nanoseconds CommitTracker::round_trip() const {
@@ -110,10 +111,11 @@ nanoseconds CommitTracker::round_trip() const {
 void CommitTracker::note_delay(Replica& replica) const {
   const auto others = std::exchange(replica.others_lag, std::nullopt);
   const nanoseconds since_last = updated_ - replica.delayed_at;
-  if (others && replica.last_lag > kDelayedAck && replica.last_lag > kDelayFactor * *others) {
+  const nanoseconds delay = replica.pace.own_delay(replica.last_lag);
+  if (others && delay > kDelayedAck && delay > kDelayFactor * *others) {
     // One long wait, as for a full sync, is not persistent.
     replica.delays = std::max(replica.delays - since_last / kToleratedShare, nanoseconds{0}) +
-                     std::min<nanoseconds>(replica.last_lag, kSlowAfter / 3);
+                     std::min<nanoseconds>(delay, kSlowAfter / 3);
     replica.delayed_at = updated_;
     replica.is_slow = replica.is_slow || replica.delays >= kSlowAfter;
   } else if (since_last > kSlowAfter) {

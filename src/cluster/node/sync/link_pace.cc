@@ -13,6 +13,7 @@ constexpr int kExecutionFactor = 2;
 constexpr nanoseconds kApplyTimePerByte{20};      // 1 s for 50 MB.
 constexpr nanoseconds kTransferTimePerByte{100};  // 1 s for 10 MB.
 constexpr std::int64_t kSmallWriteBytes = std::int64_t{64} * 1024;
+constexpr milliseconds kSmallWriteTime{10};
 constexpr milliseconds kMaxRoundTrip{500};
 // A longer round trip raises the estimate by this fraction of the difference.
 constexpr int kRoundTripSmoothing = 4;
@@ -39,8 +40,10 @@ void LinkPace::update(std::optional<ReplOffset> acknowledged, ReplOffset previou
     sample_ = {end, now, acknowledged == previous_end && end - previous_end <= kSmallWriteBytes};
 }
 
-void LinkPace::on_time_passed(nanoseconds time) {
-  if (lacks_writes_) quiet_ += time;
+void LinkPace::on_time_passed(nanoseconds time, ReplOffset end) {
+  if (!lacks_writes_) return;
+  quiet_ += time;
+  longest_pause_ = std::max(longest_pause_, stalled_for(end) + round_trip());
 }
 
 // The primary lets its clients run ahead by a round trip. If the time that writes spend in a queue could
@@ -56,6 +59,8 @@ void LinkPace::add_round_trip(nanoseconds time, bool is_unloaded) {
 
 void LinkPace::on_new_goal(ReplOffset acknowledged, ReplOffset goal) {
   goal_from_ = acknowledged;
+  goal_bytes_ = goal - acknowledged;
+  longest_pause_ = {};
   work_ = std::exchange(later_work_, {});
   if (acknowledged >= goal) work_ = {};
 }
@@ -71,6 +76,11 @@ nanoseconds LinkPace::stalled_for(ReplOffset end) const {
   const std::int64_t unapplied =
       std::max(std::min(last_.received.value_or(last_.applied), end), last_.applied) - last_.applied;
   return quiet_ - round_trip() - kExecutionFactor * work_ - unapplied * kApplyTimePerByte;
+}
+
+nanoseconds LinkPace::own_delay(nanoseconds lag) const {
+  const bool is_loaded = goal_bytes_ > kSmallWriteBytes || work_ > kSmallWriteTime;
+  return is_loaded ? std::min(lag, longest_pause_) : lag;
 }
 
 nanoseconds LinkPace::extra_lag(ReplOffset end) const {

@@ -14,15 +14,14 @@ from ..topology import log
 from ..trial import Target, Trial
 from .sickness import repeating
 
-LOAD_SECONDS = 6
+LOAD_SECONDS = 10  # A member that counted as slow would be removed after 6 s.
 SLOW_LINK_MBIT = 20
 
 
 @contextlib.contextmanager
 def pipelining(node: Node, requests: bytes, stop: threading.Event, errors: list[bytes]) -> Iterator[None]:
-    """Sends the requests once, and again until `stop` is set, without waiting for replies. At the end, it waits until all are answered."""
+    """Sends the requests repeatedly until `stop` is set, without waiting for replies. At the end, it waits until all are answered."""
     def send() -> None:
-        connection.sendall(requests)
         while not stop.is_set():
             connection.sendall(requests)
         connection.shutdown(socket.SHUT_WR)
@@ -41,11 +40,9 @@ def pipelining(node: Node, requests: bytes, stop: threading.Event, errors: list[
             thread.join()
 
 
-def overload(trial: Trial, target: Target, pipelines: Sequence[bytes], repeats: bool = True) -> None:
+def overload(trial: Trial, target: Target, pipelines: Sequence[bytes]) -> None:
     """Runs one client for each pipeline, and records a violation if the shard's members are affected."""
     primary, errors, stop = target.primary, list[bytes](), threading.Event()
-    if not repeats:
-        stop.set()
     before = primary.info()
     fewest = int(before["sync_replicas_in_sync"])
     with contextlib.ExitStack() as clients:
@@ -68,27 +65,27 @@ def load_key(trial: Trial, target: Target, name: str) -> str:
     return f"{trial.topology.home_tag(target.shard)}load-{name}"
 
 
-def slow_replicas(trial: Trial, target: Target) -> None:
-    """The replicas get 70 % of the CPU time, while a client pipelines short commands that take long."""
+def slow_replicas(trial: Trial, target: Target, count: int | None = None) -> None:
+    """The replicas, or `count` of them, get 70 % of the CPU time, while a client pipelines short commands that take long."""
     def throttle() -> None:
         for number, seconds in ((signal.SIGSTOP, 0.015), (signal.SIGCONT, 0)):
             for replica in replicas:
                 replica.signal(number)
             time.sleep(seconds)
 
-    replicas = trial.topology.members(target.shard)[1:]
+    replicas = trial.topology.members(target.shard)[1:][:count]
     source, union = (load_key(trial, target, name) for name in ("source", "target"))
     trial.topology.insist(target.primary, "SADD", source, *range(100_000, 103_000))
     with repeating(throttle, 0.035):
         overload(trial, target, [request_bytes("SUNIONSTORE", union, source, source) * 50])
 
 
-def slow_link(trial: Trial, target: Target) -> None:
-    replicas = trial.topology.members(target.shard)[1:]
+def slow_link(trial: Trial, target: Target, count: int | None = None) -> None:
+    replicas = trial.topology.members(target.shard)[1:][:count]
     with target.primary.machine.limiting_rate([replica.machine for replica in replicas], SLOW_LINK_MBIT):
         overload(trial, target, [request_bytes("SET", load_key(trial, target, "target"), "v" * 1000) * 50])
 
 
 def burst_of_large_values(trial: Trial, target: Target) -> None:
     """Together, the clients' values exceed the replicas' default output buffer limit."""
-    overload(trial, target, [request_bytes("SET", load_key(trial, target, "target"), b"v" * (2 << 20))] * 150, repeats=False)
+    overload(trial, target, [request_bytes("SET", load_key(trial, target, "target"), b"v" * (2 << 20))] * 150)

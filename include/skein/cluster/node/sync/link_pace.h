@@ -20,8 +20,8 @@ class LinkPace {
   void on_report(const ReplicaAck& link);
   // Follows the stream, which has grown from `previous_end` to `end` since the last call.
   void update(std::optional<ReplOffset> acknowledged, ReplOffset previous_end, ReplOffset end, MonoTime now);
-  // Adds time in which the primary was listening.
-  void on_time_passed(nanoseconds time);
+  // Adds time in which the primary was listening. `end` is the end of its stream.
+  void on_time_passed(nanoseconds time, ReplOffset end);
 
   // The lag is measured on one offset at a time, the goal. This starts the wait for the next one.
   void on_new_goal(ReplOffset acknowledged, ReplOffset goal);
@@ -36,6 +36,9 @@ class LinkPace {
   [[nodiscard]] nanoseconds stalled_for(ReplOffset end) const;
   // Returns how much longer than the lag limit the replica may take to reach its goal.
   [[nodiscard]] nanoseconds extra_lag(ReplOffset end) const;
+  // Returns how much of `lag`, the wait for the current goal, the load does not explain. Under a heavy load,
+  // writes queue up at the slowest replica even if it is healthy, so only its longest pause counts then.
+  [[nodiscard]] nanoseconds own_delay(nanoseconds lag) const;
   [[nodiscard]] nanoseconds round_trip() const { return round_trip_.value_or(nanoseconds{0}); }
 
  private:
@@ -54,6 +57,9 @@ class LinkPace {
   std::optional<Sample> sample_;
   std::optional<nanoseconds> round_trip_;
   std::optional<ReplOffset> goal_from_;  // The acknowledged offset when the wait for the goal began.
+  std::int64_t goal_bytes_ = 0;          // The distance from there to the goal.
+  nanoseconds longest_pause_{
+      0};  // The longest time without progress since then, less the time for the writes.
   // The primary's execution time of the writes that the replica may apply before it acknowledges the goal,
   // and of all writes after the goal.
   nanoseconds work_{0};
