@@ -76,6 +76,7 @@ Components::Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEve
   gatekeeper.set(GateCause::kInCluster, config->cluster_enabled);
   turns.tell_of_closing(*this);
   append_only.set_progress_listener([this] { seal.on_data_changed(); });
+  append_only.set_id_listener([this] { loaded_files.record_ancestry(); });
   tls.on_link_failed = [this](std::string_view peer, std::string_view why) {
     log.rate_limited("failed TLS connections to other servers", LogLevel::kWarning,
                      fmt::format("Could not establish a TLS connection with {}: {}", peer, why));

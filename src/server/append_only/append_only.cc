@@ -123,6 +123,10 @@ void AppendOnly::on_end_of_turn() {
 
 void AppendOnly::start_fsync() { state_->files.stream().start_fsync(); }
 
+void AppendOnly::set_id_listener(std::function<void()> listener) {
+  state_->files.set_id_listener(std::move(listener));
+}
+
 void AppendOnly::set_progress_listener(std::function<void()> listener) {
   state_->progress_listener = std::move(listener);
 }

@@ -79,9 +79,8 @@ std::string LoadedFiles::ancestry_path() const {
 // The record lists each earlier ID with its end, and then the present ID.
 void LoadedFiles::record_ancestry() {
   const History& history = parts_.replication.dataset().history();
-  if (!parts_.settings.appendonly || history.ancestry.empty() ||
-      std::exchange(recorded_id_, history.id) == history.id)
-    return;
+  if (recorded_id_ == history.id || history.ancestry.empty()) return;
+  recorded_id_ = history.id;
   std::string text;
   for (const auto& [id, until, ended_by_promotion] : history.ancestry)
     text += fmt::format("{} {} {:d} ", id.view(), until.value, ended_by_promotion);
@@ -150,7 +149,6 @@ bool LoadedFiles::has_spread() const {
 }
 
 void LoadedFiles::on_cron() {
-  if (changes_at_load_) record_ancestry();
   if (!is_placed_ || !changes_at_load_) return;
   // Once the files have later writes too, they are no longer the operator's.
   if (has_spread() ||

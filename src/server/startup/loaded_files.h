@@ -36,6 +36,9 @@ class LoadedFiles {
   void before_rdb_loads();
   void on_aof_loaded(bool was_edited);
   void on_loaded();
+  // Records the earlier replication IDs if the current one is new. Call it before the AOF gets that ID, or a
+  // crash could leave an ID whose ancestors are unknown.
+  void record_ancestry();
   // An AOF has the ancestry only as of its base file. This adds the replication IDs that were recorded since.
   [[nodiscard]] RdbFacts with_recorded_ancestry(RdbFacts facts) const;
   // Makes the loaded files this server's own, because a sync has replaced their data or passed it on.
@@ -55,7 +58,6 @@ class LoadedFiles {
  private:
   [[nodiscard]] std::string state_path() const;
   [[nodiscard]] std::string ancestry_path() const;
-  void record_ancestry();
   [[nodiscard]] bool needs_records() const;
   [[nodiscard]] bool has_spread() const;
 

@@ -303,6 +303,22 @@ class FullSyncs(Kept):
         follow(replica.start(), primary)
         self.assertEqual((8, [], set()), (replica.ask("DBSIZE"), copies(replica), losses(replica)))
 
+    def test_a_crash_just_after_a_promotion_leaves_no_copy_on_the_other_replica(self):
+        primary, replica = self.start(10), self.start()
+        successor = self.start(appendonly="yes", appendfsync="always", hz=1, dynamic_hz="no")
+        follow(successor, primary)
+        successor.wait_rewritten()
+        follow(replica, primary)
+        primary.ask("DEL", "key1")
+        self.assertEqual(2, primary.ask("WAIT", 2, 0))
+        replica.ask("REPLICAOF", "NO", "ONE")
+        with successor.connect() as client:
+            client.ask("REPLICAOF", "NO", "ONE")
+            client.ask("DEL", "key2")
+        successor.kill()
+        follow(replica, successor.start())
+        self.assertEqual((8, [], set()), (replica.ask("DBSIZE"), copies(replica), losses(replica)))
+
     def test_a_primary_that_restarts_with_old_values_leaves_a_copy_on_its_replica(self):
         primary, replica = self.start(3), self.start()
         follow(replica, primary)

@@ -49,6 +49,8 @@ class AppendOnly final : public AppendOnlyActions {
   AppendOnly(Parts parts, std::function<void()> changed);
   // Sets a function to call after each background write or fsync.
   void set_progress_listener(std::function<void()> listener);
+  // Sets a function to call before the current replication ID is written to the AOF.
+  void set_id_listener(std::function<void()> listener);
   ~AppendOnly() override;
 
   struct Loaded {

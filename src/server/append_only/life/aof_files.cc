@@ -25,8 +25,12 @@ void AofFiles::write_stream(std::unique_ptr<IncrFile> file, bool waits_for_base)
   skipped_.clear();
   stream_.begin({.stream = replication_.read_stream(skipped_),
                  .asides = skipped_,
-                 .id_at = [&replication = replication_](
-                              ReplOffset offset) { return replication.dataset().file_id(offset); }},
+                 .id_at =
+                     [this](ReplOffset offset) {
+                       const ReplicationId id = replication_.dataset().file_id(offset);
+                       id_listener_();
+                       return id;
+                     }},
                 std::move(file), waits_for_base);
 }
 

@@ -31,6 +31,7 @@ class AofFiles {
   [[nodiscard]] AofWriter& stream() { return stream_; }
   [[nodiscard]] const AofWriter& stream() const { return stream_; }
 
+  void set_id_listener(std::function<void()> listener) { id_listener_ = std::move(listener); }
   // Starts appending the replication stream to `file`, from the stream's current end.
   void write_stream(std::unique_ptr<IncrFile> file, bool waits_for_base);
   // Blocks until the general background thread has finished all work submitted so far.
@@ -51,6 +52,7 @@ class AofFiles {
   AbandonedAof abandoned_;
   ReplicaOnlyRanges skipped_;
   AofWriter& stream_;
+  std::function<void()> id_listener_ = [] {};
   std::uint64_t closed_size_ = 0;
   std::uint64_t base_size_ = 0;
 };
