@@ -19,12 +19,12 @@
 
 namespace skein {
 
-Result<void> FinalSave::save(const ShutdownRequest& request) {
+Result<void> FinalSave::save(const ShutdownRequest& request, bool is_elsewhere) {
   parts_.loaded_keys.write_buffered();
-  if (auto saved = save_rdb(request); !saved) return saved;
+  if (auto saved = save_rdb(request, is_elsewhere); !saved) return saved;
   const bool persists = wants_rdb(request) || parts_.config->appendonly;
   if (!persists || !parts_.loaded_keys.has_only_copy() || may_end_unsaved(request, false))
-    return flush_aof(request);
+    return flush_aof(request, is_elsewhere);
   failure_ = Failure::kKeptCopy;
   return refuse_exit(
       fmt::format("The kept copy of discarded keys could not be written ({})", parts_.loaded_keys.error()));
@@ -48,7 +48,7 @@ void FinalSave::save_in_advance() {
   if (!is_rdb_current()) parts_.snapshots.schedule_save();
 }
 
-Result<void> FinalSave::save_rdb(const ShutdownRequest& request) {
+Result<void> FinalSave::save_rdb(const ShutdownRequest& request, bool is_elsewhere) {
   if (parts_.snapshots.has_child()) {
     parts_.log.warning("There is a child saving an .rdb. Killing it!");
     parts_.snapshots.kill_child();
@@ -59,7 +59,7 @@ Result<void> FinalSave::save_rdb(const ShutdownRequest& request) {
   notify_supervisor(parts_.process.supervised, "STATUS=Saving the final RDB snapshot\n");
   const auto saved = parts_.snapshots.save_now();
   if (saved) return {};
-  if (may_end_unsaved(request, is_data_elsewhere() || is_rdb_current())) {
+  if (may_end_unsaved(request, is_elsewhere || is_rdb_current())) {
     parts_.log.warning("Error trying to save the DB. Exit anyway.");
     return {};
   }
@@ -69,7 +69,7 @@ Result<void> FinalSave::save_rdb(const ShutdownRequest& request) {
   return refuse_exit(fmt::format("The final RDB snapshot could not be saved ({})", saved.error().message()));
 }
 
-Result<void> FinalSave::flush_aof(const ShutdownRequest& request) {
+Result<void> FinalSave::flush_aof(const ShutdownRequest& request, bool is_elsewhere) {
   // During loading there are no new writes to fsync, and a partial dataset must not become the AOF base.
   if (parts_.loading.is_loading()) return {};
   if (parts_.config->appendonly) parts_.log.notice("Calling fsync() on the AOF file.");
@@ -78,7 +78,7 @@ Result<void> FinalSave::flush_aof(const ShutdownRequest& request) {
   const std::uint64_t unwritten = parts_.append_only.aof_status().unwritten_acked;
   const std::string lacks = unwritten > 0 ? fmt::format("{} bytes of acknowledged writes", unwritten)
                                           : std::string("data that is only in memory");
-  const bool ends = may_end_unsaved(request, is_data_elsewhere());
+  const bool ends = may_end_unsaved(request, is_elsewhere);
   parts_.log.warning(fmt::format("Could not flush the AOF at shutdown: {}. It lacks {}{}",
                                  finished.error().message(), lacks,
                                  ends ? ". Exit anyway." : ", can't exit."));
@@ -103,7 +103,6 @@ bool FinalSave::has_recovered() {
          (aof.trouble.empty() && aof.unwritten_acked == 0 && aof.rewrites_failed_in_a_row == 0);
 }
 
-// Returns true if another node has all the data: a replica that has taken over, or this replica's primary.
 bool FinalSave::is_data_elsewhere() const {
   return parts_.stopping.has_new_primary() || (parts_.role.is_replica() && parts_.replication.is_link_up());
 }

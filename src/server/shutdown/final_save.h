@@ -41,8 +41,11 @@ class FinalSave {
   };
   explicit FinalSave(Parts parts) : parts_(parts) {}
 
-  // Returns an error if the server must not exit. The error text is the reply to SHUTDOWN.
-  [[nodiscard]] Result<void> save(const ShutdownRequest& request);
+  // Returns an error if the server must not exit. The error text is the reply to SHUTDOWN. `is_elsewhere` is
+  // the result of is_data_elsewhere() from before a synchronous replica closed its link.
+  [[nodiscard]] Result<void> save(const ShutdownRequest& request, bool is_elsewhere);
+  // Returns true if another node has all the data: a replica that has taken over, or this replica's primary.
+  [[nodiscard]] bool is_data_elsewhere() const;
   // Returns whether `save` can be expected to leave all data on the disk.
   [[nodiscard]] bool keeps_data(const ShutdownRequest& request) const;
   // Whether recent writes reach the disk only through the RDB file that `save` writes.
@@ -58,9 +61,8 @@ class FinalSave {
 
   [[nodiscard]] bool has_recovered();
   [[nodiscard]] bool wants_rdb(const ShutdownRequest& request) const;
-  [[nodiscard]] Result<void> save_rdb(const ShutdownRequest& request);
-  [[nodiscard]] Result<void> flush_aof(const ShutdownRequest& request);
-  [[nodiscard]] bool is_data_elsewhere() const;
+  [[nodiscard]] Result<void> save_rdb(const ShutdownRequest& request, bool is_elsewhere);
+  [[nodiscard]] Result<void> flush_aof(const ShutdownRequest& request, bool is_elsewhere);
   [[nodiscard]] bool is_rdb_current();
   [[nodiscard]] Error refuse_exit(std::string_view why);
 

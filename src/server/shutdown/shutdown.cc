@@ -176,12 +176,13 @@ Result<void> Shutdown::end(const ShutdownRequest& request) {
     cancel(safe.error().message());
     return safe;
   }
+  const bool is_data_elsewhere = parts_.final_save.is_data_elsewhere();
   parts_.wait.finish(request);
   save_to_stop();
   // Without a new primary, clients have nowhere else to go. They stay in case the save fails, as in Redis.
   const bool releases_clients = parts_.stopping.has_new_primary() && !parts_.turn.is_held();
   if (releases_clients) release_clients();
-  if (auto saved = parts_.final_save.save(request); !saved) {
+  if (auto saved = parts_.final_save.save(request, is_data_elsewhere); !saved) {
     if (const auto opened = releases_clients ? parts_.acceptor.listen() : Result<void>{}; !opened) {
       parts_.log.warning(fmt::format(
           "Cannot accept clients again after the failed shutdown: {} Fix the error of the save, and send SIGTERM.",

@@ -60,6 +60,16 @@ class WriteWindow(unittest.TestCase):
             self.group.wait_healthy()
             self.assertEqual("0", successor.info()["sync_full"])
 
+    def test_a_replica_whose_final_save_fails_exits(self):
+        self.start()
+        self.primary.ask("SET", "key", "value")
+        replica = self.group.replicas[0]
+        replica.ask("CONFIG", "SET", "save", "3600 1000")
+        (replica.folder / "dump.rdb").unlink(missing_ok=True)
+        (replica.folder / "dump.rdb").mkdir()
+        self.assertEqual(0, replica.terminate())
+        self.assertIn("Error trying to save the DB. Exit anyway.", replica.log())
+
     def test_replicas_free_the_stream_once_it_is_committed(self):
         self.start(repl_backlog_size="64kb")
         for _ in range(24):
