@@ -115,6 +115,15 @@ std::optional<Problem> replicas_not_in_sync(const NodeCondition& node) {
                  "check their states in INFO replication, and their logs"};
 }
 
+std::optional<Problem> writers_throttled(const NodeCondition& node) {
+  if (!node.throttling_lag) return std::nullopt;
+  return Problem{
+      fmt::format("clients that pipeline writes are slowed down, because a replica in sync is {} ms behind",
+                  node.throttling_lag->count()),
+      "none is needed during a bulk load. Otherwise, find the replica with the lowest offset in INFO "
+      "replication, and check its CPU, disk and network"};
+}
+
 std::optional<Problem> replica_too_old(const NodeCondition& node) {
   if (!node.refused_replica) return std::nullopt;
   const auto& refused = *node.refused_replica;
@@ -160,6 +169,7 @@ constexpr Check kReplicationChecks[] = {
     {FindingId::kStreamPaused, stream_paused},
     {FindingId::kWritesLacking, writes_lacking},
     {FindingId::kReplicasNotInSync, replicas_not_in_sync},
+    {FindingId::kWritersThrottled, writers_throttled},
     {FindingId::kReplicaTooOld, replica_too_old},
     {FindingId::kReplicaLacksModule, replica_lacks_module},
     {FindingId::kOldestPeerLowered, oldest_peer_lowered},

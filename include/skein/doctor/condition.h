@@ -121,6 +121,8 @@ struct NodeCondition {
   std::uint64_t replicas_in_sync = 0;  // Replicas that are fully synced and have responded recently.
   std::uint64_t replicas_syncing = 0;  // Replicas with a full sync in progress.
   std::uint64_t replicas_wanted = 0;   // The value of min-replicas-to-write while it is not met, otherwise 0.
+  // How far the in-sync replicas are behind, while that slows down the writers.
+  std::optional<milliseconds> throttling_lag;
 
   // These two are set only under Sentinel.
   std::vector<FlawedReplica> flawed_replicas;

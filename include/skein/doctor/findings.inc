@@ -372,6 +372,9 @@ FINDING(kPlainBusAccepted, kWarning, "The cluster bus accepts connections withou
         "`tls-cluster-accept-plain yes` lets any peer connect to the cluster bus without TLS.")
 FINDING(kSecretNotRequired, kWarning, "The cluster secret is not required",
         "`cluster-secret-mode accept` still lets nodes without the secret join the cluster.")
+FINDING(kWritersThrottled, kNotice, "Writers are waiting for slower replicas",
+        "Clients that pipeline writes are [slowed to the pace](cluster.md#synchronous-replicas) of the slowest "
+        "replica in sync.")
 FINDING(kMigrationWaiting, kNotice, "A slot migration is waiting",
         "An [atomic slot migration](cluster.md#move-slots) has waited three seconds for a save, an fsync, a "
         "replica or the other primary. The source still serves the slots.")

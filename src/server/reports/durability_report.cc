@@ -64,6 +64,7 @@ void DurabilityReport::fill_replication(NodeCondition& node) const {
   }
   if (facts.refusal)
     node.refused_replica = {facts.refusal->replica, facts.refusal->reason, facts.refusal->cure};
+  node.throttling_lag = parts_.sync_commit.throttling_lag();
   node.replicas_syncing = parts_.replication.replicas_syncing();
   if (!node.is_replica && !parts_.replication.has_enough_replicas(now))
     node.replicas_wanted = static_cast<std::uint64_t>(parts_.config->min_replicas_to_write);

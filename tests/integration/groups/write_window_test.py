@@ -9,6 +9,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import request_bytes, wait_until  # noqa: E402
+from testbed.findings import findings, wait_finding  # noqa: E402
 from testbed.groups import Group  # noqa: E402
 from testbed.sync import pause, resume, wait_info  # noqa: E402
 
@@ -29,9 +30,11 @@ class WriteWindow(unittest.TestCase):
         sender.start()
         wait_info(self.primary, sync_throttled_clients=1)
         self.assertLess(int(self.primary.info()["sync_commit_lag_bytes"]), len(MEGABYTE))
+        self.assertIn("ms behind", wait_finding(self.primary, "kWritersThrottled")["text"])
         resume(*self.group.replicas)
         self.assertTrue(b":0\r\n" * 30_000 == publisher.read_exactly(4 * 30_000))
         sender.join()
+        wait_until(lambda: "kWritersThrottled" not in findings(self.primary), 10, "the notice to end")
 
     def test_a_member_that_lags_at_a_failover_resyncs_partially(self):
         # This backlog size also turns off the reserve for absent nodes. Nothing commits without both replicas.

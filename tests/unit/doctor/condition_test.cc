@@ -35,32 +35,15 @@ const std::vector<Sick>& all_that_is_known() {
       {"kRestoreUnfinished", [](NodeCondition& node) { node.restore_marker = "skein:restore-in-progress"; }},
       {"kLastSnapshotFailed", [](NodeCondition& node) { node.last_snapshot_failed = true; }},
       {"kNewerDataDiscarded",
-       [](NodeCondition& node) {
-         node.discarded = {{3, "dump.rdb.kept-20261223-101500", ""}};
-       }},
-      {"kTailDiscarded",
-       [](NodeCondition& node) {
-         node.discarded_tail = {{3, "", "disk space is short"}};
-       }},
+       [](NodeCondition& node) { node.discarded = {{3, "dump.rdb.kept-20261223-101500", ""}}; }},
+      {"kTailDiscarded", [](NodeCondition& node) { node.discarded_tail = {{3, "", "disk space is short"}}; }},
       {"kKeptCopyUnwritten", [](NodeCondition& node) { node.kept_copy_error = "the disk is full"; }},
       {"kKeptCopies",
        [](NodeCondition& node) { node.kept_copies = {"/data/dump.rdb.kept-20261223-101500"}; }},
-      {"kContainerMemory",
-       [](NodeCondition& node) {
-         node.container_memory = {1000, 1000};
-       }},
-      {"kMemoryFragmented",
-       [](NodeCondition& node) {
-         node.fragmentation = {1000, 900};
-       }},
-      {"kIoThreadsCapped",
-       [](NodeCondition& node) {
-         node.capped_io_threads = {8, 2};
-       }},
-      {"kMemoryFull",
-       [](NodeCondition& node) {
-         node.memory_shortage = {100, 90, "noeviction"};
-       }},
+      {"kContainerMemory", [](NodeCondition& node) { node.container_memory = {1000, 1000}; }},
+      {"kMemoryFragmented", [](NodeCondition& node) { node.fragmentation = {1000, 900}; }},
+      {"kIoThreadsCapped", [](NodeCondition& node) { node.capped_io_threads = {8, 2}; }},
+      {"kMemoryFull", [](NodeCondition& node) { node.memory_shortage = {100, 90, "noeviction"}; }},
       {"kClusterStateUnsaved", [](NodeCondition& node) { node.cluster_state_unsaved = true; }},
       {"kFullOfClients", [](NodeCondition& node) { node.max_clients = 100; }},
       {"kOtherHostsRefused", [](NodeCondition& node) { node.protected_mode_refusals = 3; }},
@@ -72,9 +55,7 @@ const std::vector<Sick>& all_that_is_known() {
          node.script.emplace(NodeCondition::Script{.kill_command = "SCRIPT KILL", .refuses = true});
        }},
       {"kReplicaLacksModule",
-       [](NodeCondition& node) {
-         node.lacked_module = {"Bloom filters", "10.0.0.2:6379"};
-       }},
+       [](NodeCondition& node) { node.lacked_module = {"Bloom filters", "10.0.0.2:6379"}; }},
       {"kOldestPeerLowered",
        [](NodeCondition& node) { node.lowered_peer.emplace(NodeCondition::LoweredPeer{}); }},
       {"kFailingOver", [](NodeCondition& node) { node.is_failing_over = true; }},
@@ -85,26 +66,15 @@ const std::vector<Sick>& all_that_is_known() {
       {"kPrimaryLinkDown",
        [](NodeCondition& node) { node.lost_primary.emplace(NodeCondition::LostPrimary{}); }},
       {"kStreamPaused", [](NodeCondition& node) { node.stream_paused_for = 3s; }},
+      {"kWritersThrottled", [](NodeCondition& node) { node.throttling_lag = milliseconds{150}; }},
       {"kWritesLacking", [](NodeCondition& node) { node.lacking_writes = 1; }},
       {"kReplicasNotInSync", [](NodeCondition& node) { node.replicas = 2; }},
-      {"kCertificateInvalid",
-       [](NodeCondition& node) {
-         node.certificates = {{"a", -9s, -1s}};
-       }},
-      {"kCertificateInvalid",
-       [](NodeCondition& node) {
-         node.certificates = {{"a", 9s, 99s}};
-       }},
-      {"kCertificateEnds",
-       [](NodeCondition& node) {
-         node.certificates = {{"a", -21h, 3h}};
-       }},
+      {"kCertificateInvalid", [](NodeCondition& node) { node.certificates = {{"a", -9s, -1s}}; }},
+      {"kCertificateInvalid", [](NodeCondition& node) { node.certificates = {{"a", 9s, 99s}}; }},
+      {"kCertificateEnds", [](NodeCondition& node) { node.certificates = {{"a", -21h, 3h}}; }},
       {"kCertificateCannotCall", [](NodeCondition& node) { node.server_only_certificate = "a"; }},
       {"kCertificatesNotTaken", [](NodeCondition& node) { node.tls_reload_error = "cut off"; }},
-      {"kShutOut",
-       [](NodeCondition& node) {
-         node.refused_links = {{"a:1", "why"}};
-       }},
+      {"kShutOut", [](NodeCondition& node) { node.refused_links = {{"a:1", "why"}}; }},
       {"kCallRefused",
        [](NodeCondition& node) {
          node.refused_links = {{"a:1", "why"}};

@@ -369,7 +369,7 @@ void SyncReport::check_replicas(Findings& found) const {
          {},
          in_sync == 0 ? Severity::kWarning : Severity::kNotice});
     found.back().nodes = {node.id};
-    if (state_of(node.id) == kStalledState)
+    if (state_of(node.id) == kStalledState && !conditions_.is_unreachable(node.id))
       found.back().cure = fmt::format("It {}. {}", kStallCause, kStallFix);
     if (index != kSelf && (is_kept || !conditions_.is_unreachable(node.id)))
       found.back().cure = find_link_fault().value_or(found.back().cure);

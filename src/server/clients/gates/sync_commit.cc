@@ -43,14 +43,20 @@ std::size_t SyncCommit::bytes_in_window() const {
 
 // The window is also full while a bulk load gains speed, which is not worth a log line.
 void SyncCommit::report_slow_commits(MonoTime now) {
-  if (now < next_slow_report_ || window_.limit() != window_.start() ||
-      window_.age(now) < WriteWindow::kMaxAge)
-    return;
+  if (window_.limit() != window_.start() || window_.age(now) < WriteWindow::kMaxAge) return;
+  throttled_at_ = now;
+  throttling_lag_ = std::chrono::duration_cast<milliseconds>(window_.age(now));
+  if (now < next_slow_report_) return;
   next_slow_report_ = now + std::chrono::minutes{1};
   parts_.log.notice(fmt::format(
       "Slowing down the clients that pipeline writes ({} now), because the in-sync replicas are {} ms behind. The clients "
       "continue at the pace of the slowest replica. If this persists, check the replicas' CPU, disks and network.",
-      gate_.held().all(Commit::kWindow).size(), window_.age(now) / milliseconds{1}));
+      gate_.held().all(Commit::kWindow).size(), throttling_lag_.count()));
+}
+
+std::optional<milliseconds> SyncCommit::throttling_lag() const {
+  if (throttling_lag_.count() == 0 || parts_.facts.now.mono - throttled_at_ > seconds{1}) return std::nullopt;
+  return throttling_lag_;
 }
 
 void SyncCommit::on_cluster_input() {

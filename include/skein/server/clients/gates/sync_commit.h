@@ -46,6 +46,8 @@ class SyncCommit final : private CommitSource, public CommitMachine {
   // Returns the size of the uncommitted part of the stream, if the write window limits it. Otherwise it is 0.
   [[nodiscard]] std::size_t bytes_in_window() const;
   [[nodiscard]] std::optional<CommitFigures> figures() const;
+  // Returns how far the members were behind when that last stopped a writer, if it was within a second.
+  [[nodiscard]] std::optional<milliseconds> throttling_lag() const;
 
  private:
   [[nodiscard]] CommitProgress progress() const override;
@@ -75,6 +77,8 @@ class SyncCommit final : private CommitSource, public CommitMachine {
   ReplOffset timed_until_;
   WriteWindow window_;
   MonoTime next_slow_report_{};
+  MonoTime throttled_at_{};
+  milliseconds throttling_lag_{0};
   std::uint64_t dropped_clients_ = 0;
 };
 
