@@ -59,25 +59,3 @@ foreach(symbol _Z12luaS_newlstrP9lua_StatePKcm _Z10luaD_pcallP9lua_StatePFvS0_Pv
                _Z10luaO_str2dPKcPd _Z16luaO_pushfstringP9lua_StatePKcz _Z8luaH_getP5TablePK10lua_TValue lua_lessthan)
   target_link_options(skein_lua INTERFACE LINKER:--wrap=${symbol})
 endforeach()
-
-# src/net/loop_wait_direct.cc uses private members of asio. If it does not compile with the installed version, the event
-# loop uses asio's public interface, which is slower. The result is cached for each version of asio.
-function(skein_choose_event_loop)
-  set(source ${CMAKE_SOURCE_DIR}/src/net/loop_wait_direct.cc)
-  find_file(ASIO_VERSION_HEADER asio/version.hpp REQUIRED)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${ASIO_VERSION_HEADER})
-  file(MD5 ${ASIO_VERSION_HEADER} version)
-  if(NOT SKEIN_ASIO_SUPPORTED STREQUAL version)
-    set(CMAKE_TRY_COMPILE_TARGET_TYPE STATIC_LIBRARY)
-    try_compile(compiles SOURCES ${source} NO_CACHE OUTPUT_VARIABLE output COMPILE_DEFINITIONS -DASIO_STANDALONE
-                CMAKE_FLAGS -DINCLUDE_DIRECTORIES=${CMAKE_SOURCE_DIR}/include)
-    if(compiles)
-      set(SKEIN_ASIO_SUPPORTED ${version} CACHE INTERNAL "")
-    elseif(SKEIN_WERROR)
-      message(FATAL_ERROR "${source} does not compile:\n${output}")
-    else()
-      message(WARNING "This version of asio is not fully supported, so Skein uses a slower event loop.")
-      set_source_files_properties(${source} PROPERTIES COMPILE_DEFINITIONS SKEIN_PUBLIC_ASIO_ONLY)
-    endif()
-  endif()
-endfunction()

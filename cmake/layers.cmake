@@ -76,7 +76,6 @@ skein_layer(commands SEES base config command/table command commands/strings com
 
 skein_layer(tls SEES base LIBS ssl crypto)
 skein_layer(net SEES base resp tls cluster/bus LIBS uring)
-skein_choose_event_loop()
 skein_layer(disk SEES base)
 
 # The node that acts, a subject a folder; what joins them is in `server` itself.

@@ -119,11 +119,6 @@ target_include_directories(unit_cluster_node PRIVATE unit/cluster/node)
 # allocation_test.cc replaces the product's operator new.
 target_link_options(unit_cluster_node PRIVATE LINKER:--allow-multiple-definition)
 
-# The same tests with the event loop that uses only asio's public interface. It does not run timers before clients.
-add_test(NAME unit_net_nested_loop COMMAND unit_net --gtest_filter=-ClientNet.ALoopMayEndBeforeATurnThatIsDue)
-set_tests_properties(unit_net_nested_loop PROPERTIES ENVIRONMENT SKEIN_EVENT_LOOP=nested)
-skein_label_test(unit_net_nested_loop AREA clients QUICK NEEDS unit_net)
-
 # Of the server what can be tested without sockets, some of it behind headers of its own.
 file(GLOB_RECURSE server_sources CONFIGURE_DEPENDS unit/server/*_test.cc)
 # The node without sockets that the command tests run on serves here, too.

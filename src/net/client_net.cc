@@ -184,8 +184,6 @@ void ClientNet::turn(std::span<const epoll_event> events) {
   if (relay_ != nullptr) relay_->after_serving();
 }
 
-void ClientNet::request_turn() { (*front_)->request_turn(); }
-
 // A client has a say in what its bytes cost to decode, so they are read in order and for a time; the others
 // are the first in the next turn.
 void ClientNet::collect_coded() {
@@ -286,14 +284,12 @@ void ClientNet::make_ready(ClientConnection& connection) {
   if (connection.listed_ || !connection.is_open()) return;
   connection.listed_ = true;
   listed_.push_back(&connection);
-  request_turn();
 }
 
 void ClientNet::read_in_next_turn(ClientConnection& connection) {
   if (connection.awaits_read_) return;
   connection.awaits_read_ = true;
   to_read_.push_back(&connection);
-  request_turn();
 }
 
 void ClientNet::watch(ClientConnection& connection, bool known) {
@@ -305,7 +301,6 @@ void ClientNet::watch(ClientConnection& connection, bool known) {
   if (connection.stream_.watch_in((*front_)->set(), what, &event) || connection.is_unwatchable_) return;
   connection.is_unwatchable_ = true;
   unwatchable_.push_back(&connection);
-  request_turn();
 }
 
 void ClientNet::unwatch_socket(ClientConnection& connection) {

@@ -14,7 +14,7 @@ IoThreads::IoThreads(ClientNet& net, std::size_t workers, std::size_t ring_bytes
       watch_(std::make_unique<DoorbellWatch>(net.loop(), *doorbell_)) {
   SKEIN_ASSERT(workers > 0 && ring_bytes >= kMinRingBytes);
   for (std::size_t i = 1; i <= workers; ++i)
-    links_.push_back(std::make_unique<WorkerLink>(net, i, ring_bytes, *doorbell_));
+    links_.push_back(std::make_unique<WorkerLink>(i, ring_bytes, *doorbell_));
   net_.set_relay(this);
 }
 

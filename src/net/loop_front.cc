@@ -2,17 +2,43 @@
 
 #include <unistd.h>
 #include <algorithm>
-#include <cstdlib>
-#include <string_view>
 #include <utility>
 
-#include <skein/base/assert.h>
+// This header comes first, because asio's detail headers do not compile on their own.
+#include <asio/io_context.hpp>
 
-#include "loop_wait.h"
+#include <asio/detail/reactor.hpp>
+#include <asio/detail/scheduler.hpp>
+#include <asio/detail/scheduler_operation.hpp>
+#include <asio/detail/scheduler_task.hpp>
+
+#include <skein/base/assert.h>
 
 namespace skein {
 
 namespace {
+
+using asio::detail::scheduler;
+using asio::detail::scheduler_operation;
+using asio::detail::scheduler_task;
+using Reactor = asio::detail::reactor;
+
+// Gives access to a private member of an asio class. This works because C++ does not check access in the
+// arguments of an explicit template instantiation.
+template <typename Which, typename Which::Member kMember>
+struct Reach {
+  friend typename Which::Member member(Which) { return kMember; }
+};
+struct SchedulersTask {
+  using Member = scheduler_task* scheduler::*;
+  friend Member member(SchedulersTask);
+};
+struct ReactorsDescriptor {
+  using Member = int Reactor::*;
+  friend Member member(ReactorsDescriptor);
+};
+template struct Reach<SchedulersTask, &scheduler::task_>;
+template struct Reach<ReactorsDescriptor, &Reactor::epoll_fd_>;
 
 // Tells streams from the owner's sockets in an event's data.
 constexpr std::uintptr_t kWatchedMark = 1;
@@ -30,6 +56,89 @@ LoopFront::Watched* watched_of(const epoll_event& event) {
 
 }  // namespace
 
+// An operation in asio's scheduler queue that handles the ready sockets by calling LoopFront::take_turn.
+class LoopFront::TurnOperation final : public scheduler_operation {
+ public:
+  explicit TurnOperation(LoopFront& front) : scheduler_operation(&TurnOperation::run), front_(&front) {}
+
+  bool queued = false;
+  // Deletes this operation. If it is still queued, the deletion is deferred until the scheduler runs or
+  // discards the operation.
+  void abandon() {
+    front_ = nullptr;
+    if (!queued) delete this;
+  }
+
+ private:
+  static void run(void* owner, scheduler_operation* base, const asio::error_code& /*error*/,
+                  std::size_t /*bytes*/) {
+    auto* const self = static_cast<TurnOperation*>(base);
+    self->queued = false;
+    if (self->front_ == nullptr) {
+      delete self;
+    } else if (owner != nullptr) {
+      // The scheduler decrements its count of outstanding work after each operation, and stops at zero.
+      // Increment the count to compensate, unless take_turn() has already done so.
+      if (!self->front_->take_turn()) static_cast<scheduler*>(owner)->compensating_work_started();
+    }
+  }
+
+  LoopFront* front_;
+};
+
+// Makes the asio loop wait in LoopFront's epoll set, which contains asio's own set as one descriptor.
+//
+// asio's scheduler waits by calling one task, normally its reactor. This class replaces that task, and calls
+// the reactor only when the reactor's set is ready. Posted handlers and timers work as before. It needs two
+// private members of asio, so an asio that lacks them fails the build.
+class LoopFront::WaitTask final : public scheduler_task {
+ public:
+  WaitTask(asio::execution_context& loop, LoopFront& front)
+      : scheduler_(asio::use_service<scheduler>(loop)),
+        reactor_(asio::use_service<Reactor>(loop)),
+        front_(front),
+        turn_(new TurnOperation(front)) {
+    reactor_.init_task();
+    epoll_event event{};
+    event.events = EPOLLIN;
+    event.data.ptr = nullptr;
+    const int added =
+        ::epoll_ctl(front_.set(), EPOLL_CTL_ADD, reactor_.*member(ReactorsDescriptor{}), &event);
+    SKEIN_ASSERT(added == 0);
+    scheduler_.*member(SchedulersTask{}) = this;
+  }
+  ~WaitTask() {
+    turn_->abandon();
+    scheduler_.*member(SchedulersTask{}) = &reactor_;
+  }
+
+  // The event loop keeps running from work_started() until the matching work_finished().
+  void work_started() { scheduler_.work_started(); }
+  void work_finished() { scheduler_.work_finished(); }
+
+  void run(long usec, asio::detail::op_queue<scheduler_operation>& operations) override {
+    front_.run_late();
+    // Do not sleep if work is pending. That includes handlers that were just posted to `operations`, because
+    // nothing else would wake the loop to run them.
+    const bool has_more = !operations.empty() || front_.has_late() || front_.wants_turn();
+    int timeout = usec == 0 || has_more ? 0 : -1;
+    if (timeout != 0 && usec > 0) timeout = static_cast<int>((usec - 1) / 1000 + 1);
+    if (front_.poll(timeout)) reactor_.run(0, operations);
+    if (!front_.has_events() && !front_.wants_turn()) return;
+    turn_->queued = true;
+    operations.push(turn_);
+  }
+
+  // Interrupting the reactor makes asio's epoll set readable, which also ends the wait on LoopFront's set.
+  void interrupt() override { reactor_.interrupt(); }
+
+ private:
+  scheduler& scheduler_;
+  Reactor& reactor_;
+  LoopFront& front_;
+  TurnOperation* turn_;
+};
+
 asio::execution_context::id LoopFront::id;
 
 LoopFront& LoopFront::of(asio::execution_context& loop) { return asio::use_service<LoopFront>(loop); }
@@ -38,12 +147,7 @@ LoopStats& loop_stats(asio::execution_context& loop) { return LoopFront::of(loop
 
 LoopFront::LoopFront(asio::execution_context& loop) : service(loop), set_(::epoll_create1(EPOLL_CLOEXEC)) {
   SKEIN_ASSERT(set_ >= 0);
-  auto& context = static_cast<asio::io_context&>(loop);
-  // The variable lets tests and benchmarks run the fallback.
-  const char* const wanted = std::getenv("SKEIN_EVENT_LOOP");
-  if (wanted == nullptr || std::string_view(wanted) != "nested") wait_ = make_direct_wait(context, *this);
-  needs_waking_ = wait_ == nullptr;
-  if (needs_waking_) wait_ = make_nested_wait(context, *this);
+  wait_ = std::make_unique<WaitTask>(loop, *this);
 }
 
 LoopFront::~LoopFront() { ::close(set_); }
@@ -57,15 +161,7 @@ void LoopFront::shutdown() {
     one->abandon();
   }
   late_.clear();
-  needs_waking_ = false;
   wait_.reset();
-}
-
-void LoopFront::wake() { wait_->wake(); }
-
-void LoopFront::serve(Owner* owner) {
-  owner_ = owner;
-  request_turn();
 }
 
 bool LoopFront::take_turn() {
@@ -82,8 +178,6 @@ bool LoopFront::take_turn() {
   if (has_told)
     count = static_cast<std::size_t>(std::remove_if(&events_[0], &events_[count], is_marked) - &events_[0]);
   if (owner_ != nullptr) owner_->turn({events_.data(), count});
-  // The nested loop sleeps inside asio, so only the turn itself is known to be work.
-  if (needs_waking_) stats.busy_ticks += read_ticks() - woke_at_;
   return has_told;
 }
 

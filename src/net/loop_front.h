@@ -1,4 +1,4 @@
-// An epoll set of our own, which an asio loop waits for (loop_wait.h).
+// An epoll set of our own, which an asio loop waits for.
 //
 // It contains the sockets of clients, which their owner serves together (client_net.h), and streams that are
 // notified one by one (loop_stream.h). asio would try a receive each time a read is started, which fails for
@@ -22,8 +22,6 @@
 #include <skein/net/loop_stats.h>
 
 namespace skein {
-
-class LoopWait;
 
 // One for each loop, which makes it when it is first asked for and ends it with itself.
 class LoopFront final : public asio::execution_context::service {
@@ -72,12 +70,7 @@ class LoopFront final : public asio::execution_context::service {
   ~LoopFront() override;
 
   // There is one owner at a time, or none.
-  void serve(Owner* owner);
-  // Must be called when the owner starts to want a turn.
-  void request_turn() {
-    if (needs_waking_) [[unlikely]]
-      wake();
-  }
+  void serve(Owner* owner) { owner_ = owner; }
 
   // The epoll set, for the owner's sockets. Their events' data is an even pointer and not null.
   [[nodiscard]] int set() const { return set_; }
@@ -88,16 +81,14 @@ class LoopFront final : public asio::execution_context::service {
   // it is not watched, where the system has no room for it.
   bool watch(Watched& watched, int descriptor, std::uint32_t before, std::uint32_t events);
   // Once, before the loop waits again.
-  void call_late(std::shared_ptr<Late> late) {
-    late_.push_back(std::move(late));
-    request_turn();
-  }
+  void call_late(std::shared_ptr<Late> late) { late_.push_back(std::move(late)); }
 
   LoopStats stats;
 
-  // LoopWait calls the following functions.
+ private:
+  class TurnOperation;
+  class WaitTask;
 
-  [[nodiscard]] bool is_in_use() const { return owner_ != nullptr || !watched_.empty(); }
   [[nodiscard]] bool wants_turn() const { return owner_ != nullptr && owner_->wants_turn(); }
   [[nodiscard]] bool has_late() const { return !late_.empty(); }
   void run_late() {
@@ -108,7 +99,7 @@ class LoopFront final : public asio::execution_context::service {
   // Collects the events for the next turn. Returns whether a descriptor with null data was among them, which
   // is left out of the turn.
   bool poll(int timeout_ms) {
-    if (!needs_waking_) stats.busy_ticks += read_ticks() - woke_at_;
+    stats.busy_ticks += read_ticks() - woke_at_;
     const int count = ::epoll_wait(set_, events_.data(), static_cast<int>(events_.size()), timeout_ms);
     woke_at_ = read_ticks();
     ++stats.cycles;
@@ -121,17 +112,13 @@ class LoopFront final : public asio::execution_context::service {
     return false;
   }
   [[nodiscard]] bool has_events() const { return count_ != 0; }
-  // Returns whether a stream was notified. If so, LoopWait::work_started was called once before that.
+  // Returns whether a stream was notified. If so, WaitTask::work_started was called once before that.
   bool take_turn();
-
- private:
   void shutdown() override;
-  void wake();
 
   Owner* owner_ = nullptr;
   int set_;
-  std::unique_ptr<LoopWait> wait_;
-  bool needs_waking_ = false;
+  std::unique_ptr<WaitTask> wait_;
   Ticks woke_at_ = read_ticks();
   std::array<epoll_event, kPerTurn + 1> events_;  // with the reactor's
   std::size_t count_ = 0;

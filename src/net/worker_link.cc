@@ -30,8 +30,8 @@ void drop_message(const MessageRing<ToMain>::Message& message) {
 
 }  // namespace
 
-WorkerLink::WorkerLink(ClientNet& net, std::size_t number, std::size_t ring_bytes, Doorbell& main_doorbell)
-    : channel_(ring_bytes, main_doorbell), net_(net) {
+WorkerLink::WorkerLink(std::size_t number, std::size_t ring_bytes, Doorbell& main_doorbell)
+    : channel_(ring_bytes, main_doorbell) {
   thread_ = start_quiet_thread([this, name = fmt::format("io_thd_{}", number)] {
     ::pthread_setname_np(::pthread_self(), name.c_str());
     run_io_worker(channel_);
@@ -100,7 +100,6 @@ bool WorkerLink::has_work() {
 
 char* WorkerLink::add(std::uint32_t number, ToWorker kind, std::size_t size) {
   if (channel_.to_worker.unpublished() >= kPublishEarlyAt) publish();
-  net_.request_turn();
   return channel_.to_worker.add(number, kind, size);
 }
 
@@ -134,10 +133,7 @@ void WorkerLink::post(std::uint32_t number, ToWorker kind, std::uint32_t payload
   if (!unposted_.empty() || !try_to_post(control)) unposted_.push_back(control);
 }
 
-void WorkerLink::schedule(std::uint32_t number) {
-  scheduled_.push_back(number);
-  net_.request_turn();
-}
+void WorkerLink::schedule(std::uint32_t number) { scheduled_.push_back(number); }
 
 void WorkerLink::close(std::uint32_t number) {
   sockets_[number] = nullptr;

@@ -19,7 +19,7 @@ class RemoteSocket;
 class WorkerLink {
  public:
   // Starts the thread. `number` appears in its name.
-  WorkerLink(ClientNet& net, std::size_t number, std::size_t ring_bytes, Doorbell& main_doorbell);
+  WorkerLink(std::size_t number, std::size_t ring_bytes, Doorbell& main_doorbell);
   WorkerLink(const WorkerLink&) = delete;
   WorkerLink& operator=(const WorkerLink&) = delete;
   ~WorkerLink() { stop(); }
@@ -66,7 +66,6 @@ class WorkerLink {
   void discard_messages();
 
   IoChannel channel_;
-  ClientNet& net_;
   // The index is the connection's number. An element is null from close() until the number is used again,
   // which happens only after the worker has confirmed the close. A late message therefore never reaches
   // another client.

@@ -65,8 +65,6 @@ class ClientNet {
   [[nodiscard]] ClientHandler& handler() { return handler_; }
   [[nodiscard]] ReadBlocks& blocks() { return blocks_; }
   void set_relay(Relay* relay) { relay_ = relay; }
-  // Must be called when the relay gets work outside a turn.
-  void request_turn();
   // Serves `connection` in the next turn although nothing came from it.
   void make_ready(ClientConnection& connection);
   [[nodiscard]] std::size_t count_ready() const { return listed_.size(); }

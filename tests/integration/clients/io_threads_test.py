@@ -118,10 +118,6 @@ class WithTinyRings(OverTcp):
     environment = ["SKEIN_TEST_IO_RING_BYTES=16384"]
 
 
-class WithThePublicAsioLoop(OverTcp):
-    environment = ["SKEIN_EVENT_LOOP=nested"]
-
-
 class OverTls(OverTcp):
     make_server = staticmethod(tls_server)
 
