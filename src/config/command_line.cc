@@ -2,11 +2,124 @@
 #include <skein/config/command_line.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <filesystem>
+#include <functional>
+#include <utility>
+
+#include <fmt/format.h>
 
 namespace skein {
 
 namespace {
+
+// Adds an option with one value, and calls `take` for each occurrence. If `take` returns false, the error
+// says what the option `needs`. It omits the value, which may be a misplaced password.
+void add_value_option(CLI::App& app, const std::string& name, const char* value_name, const char* description,
+                      const char* needs, std::function<bool(const std::string&)> take) {
+  const auto on_value = [name, needs, take = std::move(take)](const std::string& value) {
+    if (value.empty() || !take(value)) throw CLI::ValidationError(name + " needs " + needs);
+  };
+  app.add_option_function<std::string>(name, on_value, description)
+      ->type_name(value_name)
+      ->trigger_on_parse();
+}
+
+void add_switch(CLI::App& app, const char* name, bool& is_set, const char* description) {
+  app.add_flag_callback(name, [&is_set] { is_set = true; }, description)->disable_flag_override();
+}
+
+void add_stall_timeout(CLI::App& app, CommandLine& out, const char* description) {
+  add_value_option(app, "--stall-timeout", "<seconds>", description, "a number of seconds, up to one day",
+                   [&out](const std::string& value) {
+                     constexpr std::size_t kLongestStall = 86400;
+                     out.stall_seconds = parse_uint64(value).value_or(0);
+                     return out.stall_seconds > 0 && out.stall_seconds <= kLongestStall;
+                   });
+}
+
+void add_backup_options(CLI::App& app, CommandLine& out) {
+  add_switch(app, "--allow-incomplete", out.allow_incomplete,
+             "Continue if a shard or other data is missing, and then exit with 2");
+}
+
+void add_restore_options(CLI::App& app, CommandLine& out) {
+  add_backup_options(app, out);
+  add_switch(app, "--before-last-flush", out.before_last_flush,
+             "Restore an AOF up to its last FLUSHALL or FLUSHDB");
+  add_value_option(app, "--slots", "<ranges>", "Restore only these empty slots, such as 0-5460,6000",
+                   "ranges, such as 0-5460,6000", [&out](const std::string& value) {
+                     out.restored_slots = value;
+                     return true;
+                   });
+}
+
+void add_copy_options(CLI::App& app, CommandLine& out) {
+  add_switch(app, "--fence", out.copy.fences, "Make the source refuse writes at the cutover");
+  add_switch(app, "--cutover", out.copy.cuts_over_at_once, "Cut over after the scan, without SIGUSR1");
+  add_switch(app, "--resume", out.copy.resumes, "Continue an interrupted copy");
+  add_value_option(app, "--source-db", "<number>", "Copy only this database, into database 0",
+                   "the number of a database", [&out](const std::string& value) {
+                     const std::uint64_t number = parse_uint64(value).value_or(UINT64_MAX);
+                     out.copy.source_db = static_cast<int>(number);
+                     return number <= INT32_MAX;
+                   });
+  add_value_option(app, "--source-config", "<file>",
+                   "Read the source's password and TLS settings from this file", "the path of a file",
+                   [&out](const std::string& value) {
+                     out.copy.source_config = value;
+                     return true;
+                   });
+  add_value_option(app, "--max-keys-per-second", "<keys>", "Limit the load before the cutover",
+                   "a number above 0", [&out](const std::string& value) {
+                     constexpr std::uint64_t kMostKeysPerSecond = 1'000'000'000;
+                     out.copy.keys_per_second = std::min(parse_uint64(value).value_or(0), kMostKeysPerSecond);
+                     return *out.copy.keys_per_second > 0;
+                   });
+  add_stall_timeout(app, out, "Fail if a node is unreachable for this long (default: 300)");
+  app.footer("The source's password is in SKEIN_SOURCE_PASSWORD, and the target's in REDISCLI_AUTH.");
+}
+
+void add_resize_options(CLI::App& app, CommandLine& out) {
+  add_value_option(app, "--remove", "<host:port,...>", "Move all data off these nodes, and reset them",
+                   "a comma-separated list of nodes", [&out](const std::string& value) {
+                     out.removed_nodes += (out.removed_nodes.empty() ? "" : ",") + value;
+                     return true;
+                   });
+  add_stall_timeout(app, out, "Fail after this long without progress (default: 300)");
+}
+
+// A tool is selected by the first argument. Its operands follow, and then a configuration in the server's
+// syntax. Its own options may appear anywhere among them.
+struct ToolSpec {
+  CommandLine::Task task;
+  const char* name;
+  std::string_view operands;  // Each operand is in angle brackets.
+  const char* description;
+  const char* needs;  // Completes the error for missing operands.
+  void (*add_options)(CLI::App&, CommandLine&) = nullptr;
+};
+
+constexpr const char* kNeedsBackupPath = "the host:port of any node, and then the path of the backup";
+constexpr ToolSpec kToolSpecs[] = {
+    {CommandLine::Task::kCheckConfig, "--check-config", "",
+     "Validate the configuration file and directives that follow, and exit",
+     "a space before the file's name"},
+    {CommandLine::Task::kCheckTakeover, "--check-takeover", "<[user@]host:port>",
+     "Check a Redis or Valkey server, and optionally its config file, for compatibility",
+     "a host:port argument"},
+    {CommandLine::Task::kBackup, "--backup", "<[user@]host:port> <directory>",
+     "Write an RDB file for each shard of a cluster, and a manifest", kNeedsBackupPath, add_backup_options},
+    {CommandLine::Task::kRestore, "--restore", "<[user@]host:port> <path>",
+     "Load a backup, an RDB file or an AOF into an empty cluster with any number of shards", kNeedsBackupPath,
+     add_restore_options},
+    {CommandLine::Task::kCopy, "--copy", "<[user@]source:port> <[user@]target:port>",
+     "Copy a running server, group or cluster into an empty one; SIGUSR1 cuts over",
+     "the host:port of any node of the source, and then that of the target", add_copy_options},
+    {CommandLine::Task::kResize, "--resize", "<[user@]host:port,...> <shards>",
+     "Make these nodes a balanced cluster with this many shards",
+     "a comma-separated list of all nodes that stay, and then the number of shards", add_resize_options},
+};
 
 // The options that are not directives. redis knows them as the first word only, and so do
 // we: behind a file, "--version" is a directive nobody knows.
@@ -15,20 +128,8 @@ struct FixedOptions {
     app.set_help_flag("-h,--help", "Print this text and exit");
     app.add_flag("-v,--version", show_version, "Print the version and exit");
     app.add_flag("--check-system", check_system, "Check the machine's settings and exit");
-    app.add_flag("--check-config")
-        ->description("Validate the configuration file and directives that follow, and exit");
-    app.add_option("--check-takeover",
-                   "Check a Redis or Valkey server, and optionally its config file, for compatibility")
-        ->type_name("<[user@]host:port>");
-    app.add_option("--backup", "Write an RDB file for each shard of a cluster, and a manifest")
-        ->type_name("<[user@]host:port> <directory>");
-    app.add_option("--restore",
-                   "Load a backup, an RDB file or an AOF into an empty cluster with any number of shards")
-        ->type_name("<[user@]host:port> <path>");
-    app.add_option("--copy", "Copy a running server, group or cluster into an empty one; SIGUSR1 cuts over")
-        ->type_name("<[user@]source:port> <[user@]target:port>");
-    app.add_option("--resize", "Make these nodes a balanced cluster with this many shards")
-        ->type_name("<[user@]host:port,...> <shards>");
+    for (const ToolSpec& tool : kToolSpecs)
+      app.add_option(tool.name)->description(tool.description)->type_name(std::string(tool.operands));
     app.add_option("--test-memory", test_megabytes, "Test this much memory and exit")
         ->type_name("<megabytes>");
     app.prefix_command();
@@ -91,19 +192,69 @@ bool asks_for_sentinel(std::span<const std::string> words) {
          std::find(words.begin() + 1, words.end(), "--sentinel") != words.end();
 }
 
-Result<CommandLine> parse_fixed(FixedOptions& fixed, std::span<const std::string> words) {
-  CommandLine out;
-  // CLI11 wants the words in reverse, as it takes them from the back.
-  std::vector<std::string> reversed(words.rbegin(), words.rend() - 1);
+// Lists the options in two columns, followed by the footer.
+std::string describe_options(const CLI::App& app) {
+  std::string text;
+  for (const CLI::Option* option : app.get_options()) {
+    std::string left = option->get_name(false, true);
+    if (!option->get_type_name().empty()) left += " " + option->get_type_name();
+    text += fmt::format("  {:29} {}\n", left, option->get_description());
+  }
+  return app.get_footer().empty() ? text : text + "  " + app.get_footer() + "\n";
+}
+
+std::string describe_program(const CLI::App& app) {
+  std::string text = fmt::format(R"(Usage: {} [/path/to/skein.conf] [--directive value ...] [-]
+
+  A directive given here is treated as the last line of the file, and may have
+  several values. "-" as the first or last argument reads more configuration from
+  standard input.
+
+Options, as the first argument only:
+{})",
+                                 app.get_name(), describe_options(app));
+  for (const ToolSpec& tool : kToolSpecs) {
+    if (tool.add_options == nullptr) continue;
+    CommandLine unused;
+    CLI::App options;
+    options.set_help_flag();
+    tool.add_options(options, unused);
+    text += fmt::format("\nOptions of {}:\n{}", tool.name, describe_options(options));
+  }
+  return text + fmt::format(R"(
+Examples:
+  {0}
+  {0} /etc/skein/6379.conf
+  {0} --port 7000 --cluster-enabled yes
+  {0} /etc/skein/6379.conf --loglevel verbose --save 900 1
+  echo 'maxclients 500' | {0} -
+  {0} /etc/skein/sentinel.conf --sentinel
+  {0} --check-takeover 127.0.0.1:6379 /etc/redis/redis.conf
+  {0} --backup 127.0.0.1:7000 /var/backups/monday
+  {0} --copy old.example:6379 127.0.0.1:7000 --fence
+)",
+                            app.get_name());
+}
+
+// Parses `words` with `app`. Sets the task to kShowHelp if they ask for help.
+Result<void> parse_options(CLI::App& app, std::span<const std::string> words, CommandLine& out) {
   try {
-    fixed.app.parse(std::move(reversed));
+    // CLI11 wants the words in reverse, as it takes them from the back.
+    app.parse(std::vector<std::string>(words.rbegin(), words.rend()));
   } catch (const CLI::CallForHelp&) {
     out.task = CommandLine::Task::kShowHelp;
-    return out;
   } catch (const CLI::ParseError& error) {
     return Error(error.what());
   }
-  if (fixed.show_version) {
+  return {};
+}
+
+Result<CommandLine> parse_fixed(FixedOptions& fixed, std::span<const std::string> words) {
+  CommandLine out;
+  if (auto parsed = parse_options(fixed.app, words.subspan(1), out); !parsed) return parsed.error();
+  if (out.task == CommandLine::Task::kShowHelp) {
+    out.help = describe_program(fixed.app);
+  } else if (fixed.show_version) {
     out.task = CommandLine::Task::kShowVersion;
   } else if (fixed.check_system) {
     out.task = CommandLine::Task::kCheckSystem;
@@ -114,78 +265,41 @@ Result<CommandLine> parse_fixed(FixedOptions& fixed, std::span<const std::string
   return out;
 }
 
-Result<void> check_stall_timeout(std::size_t seconds) {
-  constexpr std::size_t kLongestStall = 86400;
-  if (seconds == 0 || seconds > kLongestStall)
-    return Error("--stall-timeout needs a number of seconds, up to one day");
-  return {};
-}
-
-Result<void> parse_copy_option(const std::string& name, const std::string& value, CommandLine& out) {
-  constexpr std::uint64_t kMostKeysPerSecond = 1'000'000'000;
-  const auto number = parse_uint64(value);
-  if (name == "--source-config") {
-    out.copy.source_config = value;
-  } else if (name == "--source-db") {
-    if (!number || *number > INT32_MAX) return Error("--source-db needs the number of a database");
-    out.copy.source_db = static_cast<int>(*number);
-  } else if (name == "--max-keys-per-second") {
-    if (!number || *number == 0) return Error("--max-keys-per-second needs a number above 0");
-    out.copy.keys_per_second = std::min(*number, kMostKeysPerSecond);
-  } else {
-    out.stall_seconds = number.value_or(0);
+// Parses the options and operands of the tool that `words[1]` names. Returns the configuration arguments.
+Result<std::vector<std::string>> parse_tool(const ToolSpec& tool, std::span<const std::string> words,
+                                            CommandLine& out) {
+  CLI::App app;
+  // There is no -h, because CLI11 would find it in a password such as "-hunter2".
+  app.set_help_flag("--help", "Print this text and exit");
+  app.allow_extras();
+  if (tool.add_options != nullptr) tool.add_options(app, out);
+  out.task = tool.task;
+  if (auto parsed = parse_options(app, words.subspan(2), out); !parsed) return parsed.error();
+  if (out.task == CommandLine::Task::kShowHelp) {
+    out.help =
+        fmt::format("Usage: {} {} {}{}[options] [file] [--directive value ...]\n\n  {}\n\nOptions:\n{}",
+                    words[0], tool.name, tool.operands, tool.operands.empty() ? "" : " ", tool.description,
+                    describe_options(app));
+    return std::vector<std::string>();
   }
-  return check_stall_timeout(out.stall_seconds);
-}
-
-// Parses --copy, which is `words[1]`, and its options in any position. Returns the target's address, followed
-// by the words that configure the connections to the target.
-Result<std::vector<std::string>> parse_copy(std::span<const std::string> words, CommandLine& out) {
-  std::vector<std::string> rest;
-  for (std::size_t at = 2; at < words.size(); ++at) {
-    const std::string& word = words[at];
-    if (word == "--fence") {
-      out.copy.fences = true;
-    } else if (word == "--cutover") {
-      out.copy.cuts_over_at_once = true;
-    } else if (word == "--resume") {
-      out.copy.resumes = true;
-    } else if (word == "--source-config" || word == "--source-db" || word == "--max-keys-per-second" ||
-               word == "--stall-timeout") {
-      if (++at == words.size() || words[at].empty()) return Error(word + " needs a value");
-      if (auto parsed = parse_copy_option(word, words[at], out); !parsed) return parsed.error();
-    } else {
-      rest.push_back(word);
-    }
+  // The operands are not CLI11 positionals, which would also match the value of a misplaced --requirepass.
+  const std::vector<std::string> rest = app.remaining();
+  const auto count = std::ranges::count(tool.operands, '<');
+  const auto is_missing = [](const std::string& word) { return word.empty() || is_option(word); };
+  const Error usage(fmt::format("{} needs {}", tool.name, tool.needs));
+  if (words[1] != tool.name || std::ssize(rest) < count ||
+      std::any_of(rest.begin(), rest.begin() + count, is_missing))
+    return usage;
+  if (count > 0) out.checked_server = rest[0];
+  if (tool.task == CommandLine::Task::kCopy) {
+    out.copy.source = std::exchange(out.checked_server, rest[1]);
+  } else if (tool.task == CommandLine::Task::kResize) {
+    out.shards = parse_uint64(rest[1]).value_or(0);
+    if (out.shards == 0) return usage;
+  } else if (count == 2) {
+    out.backup_path = rest[1];
   }
-  if (words[1] != "--copy" || rest.size() < 2 || is_option(rest[0]) || is_option(rest[1]))
-    return Error("--copy needs the host:port of any node of the source, and then that of the target");
-  out.task = CommandLine::Task::kCopy;
-  out.copy.source = rest[0];
-  out.checked_server = rest[1];
-  rest.erase(rest.begin());
-  return rest;
-}
-
-// Parses the arguments of --resize, which is `words[1]`. Returns the index of the last one.
-Result<std::size_t> parse_resize(std::span<const std::string> words, CommandLine& out) {
-  out.task = CommandLine::Task::kResize;
-  if (words.size() >= 4 && words[1] == "--resize") out.shards = parse_uint64(words[3]).value_or(0);
-  if (out.shards == 0)
-    return Error(
-        "--resize needs a comma-separated list of all nodes that stay, and then the number of shards");
-  out.checked_server = words[2];
-  std::size_t at = 4;
-  for (; at < words.size() && (words[at] == "--remove" || words[at] == "--stall-timeout"); at += 2) {
-    if (at + 1 == words.size()) return Error(words[at] + " needs a value");
-    if (words[at] == "--remove") {
-      out.removed_nodes += (out.removed_nodes.empty() ? "" : ",") + words[at + 1];
-    } else {
-      out.stall_seconds = parse_uint64(words[at + 1]).value_or(0);
-    }
-  }
-  if (auto valid = check_stall_timeout(out.stall_seconds); !valid) return valid.error();
-  return at - 1;
+  return std::vector<std::string>(rest.begin() + count, rest.end());
 }
 
 }  // namespace
@@ -193,52 +307,18 @@ Result<std::size_t> parse_resize(std::span<const std::string> words, CommandLine
 Result<CommandLine> parse_command_line(std::span<const std::string> words) {
   CommandLine out;
   if (words.empty()) return out;
-  FixedOptions fixed(words[0]);
   const std::string first = words.size() > 1 ? words[1] : "";
   out.sentinel = asks_for_sentinel(words);
-  std::vector<std::string> without_flags;
-  // Behind a check stand the words of a start.
-  if (first == "--check-config") {
-    out.task = CommandLine::Task::kCheckConfig;
-    words = words.subspan(1);
-  } else if (first == "--check-takeover" || first.starts_with("--check-takeover=")) {
-    if (words.size() < 3 || first != "--check-takeover")
-      return Error("--check-takeover needs a host:port argument");
-    out.task = CommandLine::Task::kCheckTakeover;
-    out.checked_server = words[2];
-    words = words.subspan(2);
-  } else if (const std::string name = first.substr(0, first.find('='));
-             name == "--backup" || name == "--restore") {
-    without_flags.assign(words.begin(), words.end());
-    out.allow_incomplete = std::erase(without_flags, "--allow-incomplete") > 0;
-    out.before_last_flush = std::erase(without_flags, "--before-last-flush") > 0;
-    if (const auto option = std::ranges::find(without_flags, "--slots"); option != without_flags.end()) {
-      if (name != "--restore") return Error("--slots is an option of --restore");
-      if (option + 1 == without_flags.end()) return Error("--slots needs ranges, such as 0-5460,6000");
-      out.restored_slots = *(option + 1);
-      without_flags.erase(option, option + 2);
-    }
-    words = without_flags;
-    if (out.before_last_flush && name != "--restore")
-      return Error("--before-last-flush is an option of --restore");
-    if (words.size() < 4 || first != name || words[3].empty() || words[3].starts_with("--"))
-      return Error(name + " needs the host:port of any node, and then the path of the backup");
-    out.task = name == "--backup" ? CommandLine::Task::kBackup : CommandLine::Task::kRestore;
-    out.checked_server = words[2];
-    out.backup_path = words[3];
-    words = words.subspan(3);
-  } else if (name == "--copy") {
-    auto rest = parse_copy(words, out);
+  std::vector<std::string> configuration(words.begin() + 1, words.end());
+  const auto* const tool = std::ranges::find(kToolSpecs, first.substr(0, first.find('=')), &ToolSpec::name);
+  if (tool != std::end(kToolSpecs)) {
+    auto rest = parse_tool(*tool, words, out);
     if (!rest) return rest.error();
-    words = without_flags = std::move(*rest);
-  } else if (name == "--resize") {
-    const auto last = parse_resize(words, out);
-    if (!last) return last.error();
-    words = words.subspan(*last);
-  } else if (words.size() > 1 && fixed.knows(first)) {
+    configuration = std::move(*rest);
+  } else if (FixedOptions fixed(words[0]); words.size() > 1 && fixed.knows(first)) {
     return parse_fixed(fixed, words);
   }
-  words = words.subspan(1);
+  words = configuration;
   if (!words.empty() && !words[0].starts_with('-')) {
     out.config_file = words[0];
     words = words.subspan(1);
@@ -256,50 +336,6 @@ Result<CommandLine> parse_command_line(std::span<const std::string> words) {
   lines.add(words);
   out.options = lines.take();
   return out;
-}
-
-std::string help_text(std::string_view program) {
-  FixedOptions fixed(program);
-  const std::string name(program);
-  std::string text = "Usage: " + name + " [/path/to/skein.conf] [--directive value ...] [-]\n\n";
-  text += "  A directive given here is treated as the last line of the file, and may have\n";
-  text += "  several values. \"-\" as the first or last argument reads more configuration from\n";
-  text += "  standard input.\n\n";
-  text += "Options, as the first argument only:\n";
-  for (const CLI::Option* option : fixed.app.get_options()) {
-    std::string left = "  " + option->get_name(false, true);
-    if (!option->get_type_name().empty()) left += " " + option->get_type_name();
-    left.resize(std::max<std::size_t>(left.size() + 1, 32), ' ');
-    text += left + option->get_description() + "\n";
-  }
-  text += "\nOptions of --backup and --restore:\n";
-  text +=
-      "  --allow-incomplete            Continue if a shard or other data is missing, and then exit with 2\n";
-  text += "  --before-last-flush           Restore an AOF up to its last FLUSHALL or FLUSHDB\n";
-  text += "  --slots <ranges>              Restore only these empty slots, such as 0-5460,6000\n";
-  text += "\nOptions of --copy:\n";
-  text += "  --fence                       Make the source refuse writes at the cutover\n";
-  text += "  --cutover                     Cut over after the scan, without SIGUSR1\n";
-  text += "  --resume                      Continue an interrupted copy\n";
-  text += "  --source-db <number>          Copy only this database, into database 0\n";
-  text += "  --source-config <file>        Read the source's password and TLS settings from this file\n";
-  text += "  --max-keys-per-second <keys>  Limit the load before the cutover\n";
-  text += "  --stall-timeout <seconds>     Fail if a node is unreachable for this long (default: 300)\n";
-  text += "  The source's password is in SKEIN_SOURCE_PASSWORD, and the target's in REDISCLI_AUTH.\n";
-  text += "\nOptions of --resize:\n";
-  text += "  --remove <host:port,...>      Move all data off these nodes, and reset them\n";
-  text += "  --stall-timeout <seconds>     Fail after this long without progress (default: 300)\n";
-  text += "\nExamples:\n";
-  text += "  " + name + "\n";
-  text += "  " + name + " /etc/skein/6379.conf\n";
-  text += "  " + name + " --port 7000 --cluster-enabled yes\n";
-  text += "  " + name + " /etc/skein/6379.conf --loglevel verbose --save 900 1\n";
-  text += "  echo 'maxclients 500' | " + name + " -\n";
-  text += "  " + name + " /etc/skein/sentinel.conf --sentinel\n";
-  text += "  " + name + " --check-takeover 127.0.0.1:6379 /etc/redis/redis.conf\n";
-  text += "  " + name + " --backup 127.0.0.1:7000 /var/backups/monday\n";
-  text += "  " + name + " --copy old.example:6379 127.0.0.1:7000 --fence\n";
-  return text;
 }
 
 }  // namespace skein

@@ -131,7 +131,7 @@ int run_program(int argc, char** argv) {
   }
   switch (command_line->task) {
     case CommandLine::Task::kShowVersion: show_version(words[0]); return 0;
-    case CommandLine::Task::kShowHelp: fmt::print("{}", help_text(words[0])); return 0;
+    case CommandLine::Task::kShowHelp: fmt::print("{}", command_line->help); return 0;
     case CommandLine::Task::kCheckSystem: return show_system_check();
     case CommandLine::Task::kCheckConfig: return run_config_check(*command_line, standard_input);
     case CommandLine::Task::kCheckTakeover: return run_takeover_check(*command_line, standard_input);

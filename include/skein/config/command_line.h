@@ -41,6 +41,7 @@ struct CommandLine {
     kTestMemory
   };
   Task task = Task::kServe;
+  std::string help;                // the text to print for kShowHelp
   std::string config_file;         // empty: none given
   bool config_from_stdin = false;  // "-" was the first or last word
   std::string defaults;            // SKEIN_DEFAULTS: lines that are read before the file
@@ -62,11 +63,7 @@ struct CommandLine {
   CopyOptions copy;
 };
 
-// `words[0]` is the program as it was started. Refuses only what names no task: a
-// --test-memory without its number, a --check-takeover without its server.
+// `words[0]` is the program as it was started. Checks a tool's operands and options, but not the directives.
 [[nodiscard]] Result<CommandLine> parse_command_line(std::span<const std::string> words);
-
-// The text of --help, for a program started under this name.
-[[nodiscard]] std::string help_text(std::string_view program);
 
 }  // namespace skein

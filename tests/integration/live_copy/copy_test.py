@@ -153,7 +153,7 @@ class Checks(Pair):
 
     def test_invalid_arguments(self):
         for options, message in ((["--source-db", "x"], "needs the number"), (["--max-keys-per-second", 0], "above 0"),
-                                 (["--stall-timeout"], "needs a value"), (["--source-config", "/none.conf"], "none.conf"), (["--fenc"], "fenc")):
+                                 (["--stall-timeout"], "required <seconds> missing"), (["--source-config", "/none.conf"], "none.conf"), (["--fenc"], "fenc")):
             self.assertIn(message, self.refusal(*options))
         self.assertIn("and then that of the target", self.refusal(target="--fence"))
         self.assertIn("refused", self.refusal(target=f"127.0.0.1:{free_port()}"))

@@ -74,7 +74,7 @@ class LostShard(WithFolder):
     def test_bad_slots_are_refused(self):
         server = self.enterContext(Server())
         server.ask("SAVE")
-        for words, text in ((["9-1"], "needs ranges"), (["16384"], "needs ranges"), ([], "needs ranges"), (["0-9"], "needs a cluster")):
+        for words, text in ((["9-1"], "needs ranges"), (["16384"], "needs ranges"), ([], "required <ranges> missing"), (["0-9"], "needs a cluster")):
             self.assertIn(text, run_tool("--restore", server.address, server.folder, "--slots", *words, status=1))
 
 

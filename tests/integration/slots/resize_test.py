@@ -99,7 +99,7 @@ class BadInput(ResizeTest):
         with Server(password="secret") as server:
             address = server.address
             for reason, *words in [("number of shards", address), ("number of shards", address, 0), ("cannot form 2 shards", address, 2),
-                                   ("listed twice", address, 1, "--remove", address), ("--remove needs a value", address, 1, "--remove"),
+                                   ("listed twice", address, 1, "--remove", address), ("--remove: 1 required", address, 1, "--remove"),
                                    ("number of seconds", address, 1, "--stall-timeout", "soon"), ("NOAUTH", address, 1),
                                    ("WRONGPASS", address, 1, "--requirepass", "wrong"),
                                    ("cluster support disabled", address, 1, "--requirepass", "secret")]:

@@ -72,9 +72,58 @@ TEST(CommandLine, SentinelByNameOrOption) {
 }
 
 TEST(CommandLine, Help) {
-  const auto text = help_text("skein-server");
-  for (const auto* part : {"Usage: skein-server ", "--version", "--help", "--check-system", "--sentinel"}) {
+  const auto text = parsed({"--help"}).help;
+  for (const auto* part :
+       {"Usage: /usr/bin/skein-server ", "--version", "--help", "--check-system", "--sentinel"}) {
     EXPECT_THAT(text, testing::HasSubstr(part));
+  }
+}
+
+TEST(CommandLine, EachToolHasHelpWithOnlyItsOwnOptions) {
+  for (const std::string tool :
+       {"--check-config", "--check-takeover", "--backup", "--restore", "--copy", "--resize"}) {
+    const CommandLine line = parsed({tool, "--help"});
+    EXPECT_EQ(line.task, Task::kShowHelp);
+    EXPECT_THAT(line.help, testing::StartsWith("Usage: /usr/bin/skein-server " + tool));
+    EXPECT_EQ(line.help.contains("--slots <ranges>"), tool == "--restore");
+  }
+}
+
+TEST(CommandLine, ToolOptionsMayAppearAnywhere) {
+  const CommandLine restore = parsed({"--restore", "--slots", "0-9", "a:1", "--allow-incomplete", "path",
+                                      "a.conf", "--requirepass", "-hunter2", "--before-last-flush", "-"});
+  EXPECT_EQ(restore.checked_server, "a:1");
+  EXPECT_EQ(restore.backup_path, "path");
+  EXPECT_EQ(restore.restored_slots, "0-9");
+  EXPECT_EQ(restore.config_file, "a.conf");
+  EXPECT_EQ(restore.options, "requirepass \"-hunter2\" ");
+  EXPECT_TRUE(restore.allow_incomplete && restore.before_last_flush && restore.config_from_stdin);
+
+  const CommandLine copy = parsed({"--copy", "--fence", "a:1", "b:2", "--source-db", "3", "--fence"});
+  EXPECT_EQ(copy.copy.source, "a:1");
+  EXPECT_EQ(copy.checked_server, "b:2");
+  EXPECT_EQ(copy.copy.source_db, 3);
+  EXPECT_TRUE(copy.copy.fences && !copy.copy.resumes);
+
+  const CommandLine resize = parsed(
+      {"--resize", "a:1", "2", "--remove", "[::1]:2,c:3", "--stall-timeout=5", "--remove", "d:4", "a.conf"});
+  EXPECT_EQ(resize.shards, 2U);
+  EXPECT_EQ(resize.removed_nodes, "[::1]:2,c:3,d:4");
+  EXPECT_EQ(resize.stall_seconds, 5U);
+  EXPECT_EQ(resize.config_file, "a.conf");
+}
+
+TEST(CommandLine, ToolErrorsDoNotRepeatArguments) {
+  using Arguments = std::vector<std::string>;
+  for (const Arguments& words : {Arguments{"skein", "--backup", "--requirepass", "s3cret", "a:1", "path"},
+                                 Arguments{"skein", "--backup=s3cret", "a:1", "path"},
+                                 Arguments{"skein", "--restore", "a:1", "path", "--slots", ""},
+                                 Arguments{"skein", "--copy", "a:1", "b:2", "--source-db", "s3cret"},
+                                 Arguments{"skein", "--copy", "a:1", "b:2", "--fence=s3cret"},
+                                 Arguments{"skein", "--resize", "a:1", "s3cret"}}) {
+    const auto result = parse_command_line(words);
+    ASSERT_FALSE(result) << words.back();
+    EXPECT_THAT(result.error().message(), testing::Not(testing::HasSubstr("s3cret")));
   }
 }
 
