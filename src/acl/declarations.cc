@@ -135,7 +135,11 @@ DeclaredUsers default_user_alone(const Settings& settings, const CommandTable& c
 Result<DeclaredUsers> parse_user_file(std::string_view text, const Settings& settings,
                                       const CommandTable& commands) {
   UserFileReader reader(settings.aclfile, rule_context(settings, commands));
-  for (const std::string_view line : split_at('\n', text)) reader.read_line(line);
+  // The limit keeps the error short if the file is not an ACL file at all.
+  constexpr std::size_t kMostErrorBytes = 16384;
+  for (const std::string_view line : split_at('\n', text)) {
+    if (reader.errors.size() < kMostErrorBytes) reader.read_line(line);
+  }
   if (reader.errors.empty()) return with_default_user(std::move(reader.users), settings, commands);
   for (const ConfigNotice& hint : find_lookalikes(text, settings.aclfile))
     reader.errors += fmt::format("{}: {}. ", hint.origin.str(), hint.text);

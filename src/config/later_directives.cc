@@ -31,7 +31,6 @@ constexpr std::string_view kPlainReplication = "Skein does not compress the repl
 constexpr std::string_view kNoReservedClients = "Skein applies maxclients to all addresses alike";
 constexpr std::string_view kHotkeysOnRequest = "Skein tracks hot keys after HOTKEYS START";
 
-// If Skein implements a `tuning` directive, its name must move to kFormerlyIgnored.
 constexpr LaterDirective kLater[] = {
     tuning("cluster-ping-interval", "Redis 7.2", "0"),
     tuning("cluster-compatibility-sample-ratio", "Redis 8.0", "0"),
@@ -129,27 +128,8 @@ constexpr LaterValue kLaterValues[] = {
     {"rdbcompression", "zstd", "yes", kOnlyLzf},
     {"cluster-replica-no-failover", "if-empty", "no",
      "A replica that has never synced starts no election, unless cluster-replica-validity-factor is 0"},
-};
-
-constexpr std::string_view kFormerlyIgnored[] = {
-    "availability-zone",
-    "cluster-announce-human-nodename",
-    "cluster-slot-migration-log-max-len",
-    "cluster-slot-stats-enabled",
-    "commandlog-large-reply-max-len",
-    "commandlog-large-request-max-len",
-    "commandlog-reply-larger-than",
-    "commandlog-request-larger-than",
-    "hide-user-data-from-log",
-    "locale-collate",
-    "log-format",
-    "log-timestamp-format",
-    "max-new-connections-per-cycle",
-    "max-new-tls-connections-per-cycle",
-    "prefetch-batch-max-size",
-    "set-max-listpack-entries",
-    "set-max-listpack-value",
-    "slot-migration-max-failover-repl-bytes",
+    {"slot-migration-max-failover-repl-bytes", "18446744073709551615", "-1",
+     "Both mean that there is no limit"},
 };
 
 }  // namespace
@@ -177,10 +157,6 @@ const LaterValue* find_later_value(std::string_view name, std::span<const std::s
     return later.name == name && values.size() == 1 && equals_ignore_case(later.value, values[0]);
   });
   return found == std::end(kLaterValues) ? nullptr : found;
-}
-
-bool tolerates_invalid_value(std::string_view name) {
-  return std::ranges::find(kFormerlyIgnored, name) != std::end(kFormerlyIgnored);
 }
 
 }  // namespace skein

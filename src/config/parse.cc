@@ -185,13 +185,8 @@ class Loader {
       loaded_.lines.push_back({&row, join_words({values.begin(), values.end()}), origin});
     if (port_forms_.take(row, values, origin)) return {};
     const bool adding = set_at_.contains(&row);
-    if (auto result = loaded_.config.set(row, values, adding); !result) {
-      Error error = show_value(result.error(), row, values);
-      if (values.empty() || !tolerates_invalid_value(row.name)) return error;
-      loaded_.warnings.push_back(
-          {origin, "Ignoring this invalid " + std::string(row.name) + " line: " + error.message()});
-      return {};
-    }
+    if (auto result = loaded_.config.set(row, values, adding); !result)
+      return show_value(result.error(), row, values);
     set_at_[&row] = origin;
     if (std::string mistake = find_mistake_in_line(row, values); !mistake.empty())
       loaded_.warnings.push_back({origin, std::move(mistake)});

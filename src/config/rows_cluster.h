@@ -164,7 +164,8 @@ inline constexpr std::array kClusterRows{
     /// new shards of `CLUSTER REBALANCE`. Skein only.
     integer<&S::cluster_replicas>("cluster-replicas", "1", 0, kMostSeeds),
     /// The number of finished jobs that `CLUSTER GETSLOTMIGRATIONS` lists. From Valkey.
-    integer<&S::cluster_slot_migration_log_max_len>("cluster-slot-migration-log-max-len", "1000", 0, kIntMax),
+    integer<&S::cluster_slot_migration_log_max_len>("cluster-slot-migration-log-max-len", "1000", 0,
+                                                    kLongMax),
     /// The source of an atomic slot migration pauses writes once at most this many bytes wait to be sent to
     /// the target; -1 means any number. From Valkey.
     memory<&S::slot_migration_max_failover_repl_bytes>("slot-migration-max-failover-repl-bytes", "0", -1,

@@ -37,23 +37,16 @@ Result<void> read_text_up_to(int descriptor, std::size_t limit, std::string& tex
 }  // namespace
 
 Result<std::string> read_config_text(int descriptor, const std::string& path) {
-  constexpr std::size_t kHead = std::size_t{1} << 20;
   // The limit is high because ACL SAVE writes a line for each user, and its file must load again.
   constexpr std::size_t kTooLarge = std::size_t{1} << 30;
+  const Error too_large("the file is too large: it must be smaller than 1 GiB");
+  struct stat status{};
+  if (::fstat(descriptor, &status) == 0 && static_cast<std::size_t>(status.st_size) >= kTooLarge)
+    return too_large;
   std::string text;
-  if (auto read = read_text_up_to(descriptor, kHead, text); !read) return read.error();
-  if (text.starts_with('\0') && !path.empty()) {
-    if (std::string copy = whole_text(path, text); copy != text) return normalize_text(std::move(copy));
-  }
-  if (text.size() == kHead) {
-    if (auto head = check_head_of_large_file(text); !head) return head.error();
-    const Error too_large("the file is too large: it must be smaller than 1 GiB");
-    struct stat status {};
-    if (::fstat(descriptor, &status) == 0 && static_cast<std::size_t>(status.st_size) >= kTooLarge)
-      return too_large;
-    if (auto read = read_text_up_to(descriptor, kTooLarge, text); !read) return read.error();
-    if (text.size() == kTooLarge) return too_large;
-  }
+  if (auto read = read_text_up_to(descriptor, kTooLarge, text); !read) return read.error();
+  if (text.size() == kTooLarge) return too_large;
+  if (text.starts_with('\0') && !path.empty()) text = whole_text(path, std::move(text));
   return normalize_text(std::move(text));
 }
 

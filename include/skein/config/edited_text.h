@@ -1,5 +1,5 @@
-// Detects wrong encodings, wrong line ends and typographic characters in hand-edited files: configuration
-// files, ACL files and the cluster secret file. Does no I/O.
+// Normalizes and checks the text of hand-edited files: configuration files, ACL files and the cluster secret
+// file. Does no I/O.
 #pragma once
 
 #include <string>
@@ -12,16 +12,12 @@
 namespace skein {
 
 // Returns a file's text without its UTF-8 byte order mark. If all lines end in a bare CR, converts the line
-// ends to LF. Fails for UTF-16, UTF-32 and RDB files. Never changes a byte inside a value.
+// ends to LF. Fails for an RDB file, and for a zero byte outside a comment line, which UTF-16 text has.
+// Never changes a byte inside a value.
 [[nodiscard]] Result<std::string> normalize_text(std::string bytes);
 
-// Checks that `head`, the first part of a large file, looks like a configuration file. Fails if a line does
-// not start with a directive, in which case the caller need not read the rest. `head` may end in the middle
-// of a line.
-[[nodiscard]] Result<void> check_head_of_large_file(std::string head);
-
-// Describes the first character that looks like syntax but is not, such as a curly quote or a no-break space.
-// Returns "" if there is none. The result quotes nothing else from the line, which may hold a password.
+// Returns a warning if the line has a stray CR, or a non-ASCII character outside a comment, because these can
+// look like syntax. Returns "" otherwise. The warning never quotes the line, which may hold a password.
 [[nodiscard]] std::string describe_lookalike(std::string_view line);
 
 // Applies describe_lookalike() to each line of `text`, and returns up to 100 findings.

@@ -45,8 +45,4 @@ struct LaterValue {
 // `name` is the directive's main name. Returns null for any other value.
 [[nodiscard]] const LaterValue* find_later_value(std::string_view name, std::span<const std::string> values);
 
-// Returns whether an earlier release of Skein ignored this directive, and so started with any value. An
-// invalid value in a file is then ignored with a warning.
-[[nodiscard]] bool tolerates_invalid_value(std::string_view name);
-
 }  // namespace skein

@@ -376,7 +376,7 @@ struct ClusterSettings {
   std::vector<ServerAddress> cluster_seeds;  // our own, as the next two
   int cluster_shards{};
   int cluster_replicas{};
-  int cluster_slot_migration_log_max_len{};
+  std::int64_t cluster_slot_migration_log_max_len{};
   std::int64_t slot_migration_max_failover_repl_bytes{};
   bool cluster_handover_on_shutdown{};  // our own
   bool notify_cluster_wide{};           // our own

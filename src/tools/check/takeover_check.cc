@@ -172,11 +172,9 @@ class TakeoverCheck {
         if (const LaterValue* newer = find_later_value(row->name, std::span(&value, 1))) {
           found_.notes.push_back("setting " + newer->warning());
         } else if (auto set = config_.set(*row, value); !set) {
-          const std::string text =
-              fmt::format("setting {}{}: {}", name, row->is(kSensitive) ? "" : " " + shown_word(value),
-                          set.error().message());
-          tolerates_invalid_value(row->name) ? found_.notes.push_back(text)
-                                             : report_unsupported_setting(text);
+          report_unsupported_setting(fmt::format("setting {}{}: {}", name,
+                                                 row->is(kSensitive) ? "" : " " + shown_word(value),
+                                                 set.error().message()));
         }
       } else if (later == nullptr) {
         unknown.push_back(shown_word(name));

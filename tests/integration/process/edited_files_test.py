@@ -70,7 +70,7 @@ class Encodings(Files, unittest.TestCase):
         for encoding in ("utf-16", "utf-16-le", "utf-16-be"):
             wide = "# comment\nrequirepass s3cret\n".encode(encoding)
             self.assert_refused(self.prepare(wide), "conf.*UTF-16")
-            self.assert_refused(self.prepare(b"hz 20\n" + "hz 30\n".encode(encoding)), "conf:2.*UTF-16")
+            self.assert_refused(self.prepare(b"hz 20\n" + "hz 30\n".encode(encoding)), "conf.*line 2 .*UTF-16")
             for lines in ("include secret", "aclfile secret", SECRET_LINES):
                 self.assert_refused(self.prepare(lines, secret=wide), "secret.*UTF-16")
 
@@ -88,46 +88,45 @@ class Encodings(Files, unittest.TestCase):
 
 class PastedCharacters(Files, unittest.TestCase):
     def test_a_password_keeps_its_bytes_and_gets_a_warning(self):
-        for password, cause in (("\u201cs3cret\u201d".encode(), "curly quote"), ("s3cret\u00a0".encode(), "no-break space"),
-                                (b"\x93s3cret\x94", "byte 0x93")):
+        for password in ("\u201cs3cret\u201d".encode(), "s3cret\u00a0".encode(), b"\x93s3cret\x94"):
             for server, origin in ((self.prepare(b"\nrequirepass " + password), "conf:2"),
                                    (self.prepare("", "--requirepass", password), "command line"),
                                    (self.prepare("aclfile users", users=b"\nuser default on >" + password), "users:2")):
                 self.assertEqual(b"OK", server.start().ask("AUTH", password))
-                self.assertRegex(server.log(), f"{origin}: .*{cause}")
+                self.assertRegex(server.log(), f"{origin}: .*non-ASCII")
                 self.assertNotIn("s3cret", server.log())
         self.assertEqual(b"OK", self.prepare('requirepass "a\rb"').start().ask("AUTH", "a\rb"))
 
-    def test_letters_comments_and_escapes_get_no_warning(self):
-        server = self.prepare('# \u201cquoted\u201d\nrequirepass voil\u00e0\u0413 # \u00a0\nmasterauth "\\xc2\\xa0"\n')
+    def test_comments_and_escapes_get_no_warning(self):
+        server = self.prepare('# \u201cquoted\u201d\n# \0\nrequirepass plain # \u00a0\nmasterauth "\\xc2\\xa0"\n')
         self.assert_accepted(server)
 
     def test_acl_load_warns(self):
         server = self.prepare("aclfile users", users="").start()
         (server.folder / "users").write_bytes("user ann ~a\u00a0-flushall\n# comment\ruser bob on\n".encode())
         server.ask("ACL", "LOAD")
-        self.assertRegex(server.log(), "users:1: .*no-break space.*\n.*users:2: .*carriage return")
+        self.assertRegex(server.log(), "users:1: .*non-ASCII.*\n.*users:2: .*carriage return")
 
-    def test_an_error_names_the_character_and_the_line(self):
-        for line, cause in (("requirepass\u00a0s3cret", "no-break space"), ("save \u201c\u201d", "curly quote"),
-                            ("user ann \u2013flushall", "dash"), ("hz 20\rtimeout 1", "carriage return"),
-                            ("include \u2018x\u2019", "curly quote"), ("logfile \u201c/log\u201d", "curly quote")):
-            self.assert_refused(self.prepare(f"\n{line}\n"), f"conf:2: .*{cause}")
-        self.assert_refused(self.prepare("aclfile users", users="\nuser\u00a0ann"), "users:2: .*no-break space")
-        self.assert_refused(self.prepare(monitor_line() + "sentinel auth-pass main\u00a0s3cret", "--sentinel"), "conf:2: .*no-break space")
+    def test_an_error_names_the_line_and_the_likely_cause(self):
+        for line in ("requirepass\u00a0s3cret", "save \u201c\u201d", "user ann \u2013flushall", "include \u2018x\u2019", "logfile \u201c/log\u201d"):
+            self.assert_refused(self.prepare(f"\n{line}\n"), "conf:2: .*non-ASCII")
+        self.assert_refused(self.prepare("\nhz 20\rtimeout 1\n"), "conf:2: .*carriage return")
+        self.assert_refused(self.prepare("aclfile users", users="\nuser\u00a0ann"), "users:2: .*non-ASCII")
+        self.assert_refused(self.prepare(monitor_line() + "sentinel auth-pass main\u00a0s3cret", "--sentinel"), "conf:2: .*non-ASCII")
 
     def test_the_secret_file(self):
-        self.assert_refused(self.prepare(SECRET_LINES, secret=f"{SECRET}\n{SECRET}\u00a0\n"), "secret: line 2: .*no-break space")
+        self.assert_refused(self.prepare(SECRET_LINES, secret=f"{SECRET}\n{SECRET}\u00a0\n"), "secret: line 2: .*non-ASCII")
         self.assertEqual(b"PONG", self.prepare(SECRET_LINES, secret=f"\ufeff{SECRET}\r").start().ask("PING"))
 
 
 class LargeFiles(Files, unittest.TestCase):
-    def test_the_wrong_file_is_refused_without_reading_all_of_it(self):
-        for head, cause in ((b"REDIS0010", "RDB file"), (b"*2\r\n$6\r\n", "line 1 does not start"), (b"#" * (2 << 20), "1 GiB")):
+    def test_the_wrong_file_is_refused(self):
+        for content, size, cause in ((b"REDIS0010", 100, "RDB file"), (b"*2\r\n$6\r\n" * 100_000, 800_000, ":1"), (b"#", 1 << 30, "1 GiB")):
             for line in ("include big", "aclfile big"):
-                server = self.prepare(line, big=head)
-                os.truncate(server.folder / "big", 1 << 30)
+                server = self.prepare(line, big=content)
+                os.truncate(server.folder / "big", size)
                 self.assert_refused(server, f"big.*{cause}")
+                self.assertLess(len(self.run_to_end(server, "--check-config")[1]), 20_000)
 
     def test_a_large_acl_file_loads(self):
         users = "".join(f"user u{number} on ~{'k' * 2000}\n" for number in range(1000))

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Configuration files that were written for an earlier Skein, or for a current Redis or Valkey."""
+"""Configuration files that were written for a current Redis or Valkey."""
 
 import os
 import pathlib
@@ -13,25 +13,6 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from testbed import Server  # noqa: E402
 from testbed.servers import server_binary  # noqa: E402
 
-# An invalid value for each directive that release 413ed43c ignored and that Skein now has.
-ONCE_IGNORED = """availability-zone two words
-cluster-announce-human-nodename two words
-cluster-slot-migration-log-max-len -1
-cluster-slot-stats-enabled true
-commandlog-large-reply-max-len 1k
-commandlog-large-request-max-len 1k
-commandlog-reply-larger-than 1mb
-commandlog-request-larger-than 1mb
-hide-user-data-from-log on
-locale-collate xx_YY.UTF-8
-log-format text
-log-timestamp-format unix
-max-new-connections-per-cycle 2000
-max-new-tls-connections-per-cycle 0
-prefetch-batch-max-size 256
-set-max-listpack-entries -1
-set-max-listpack-value 1kb
-slot-migration-max-failover-repl-bytes many""".splitlines()
 SECRET = "cluster-secret 0123456789abcdef"
 READ_LOG = "COMMANDLOG GET 10 slow"
 
@@ -69,17 +50,11 @@ class Case(unittest.TestCase):
         return self.file.read_text().splitlines()
 
 
-class OnceIgnoredLines(Case):
-    def test_invalid_values_are_ignored_with_a_warning(self):
-        server = self.start("set-max-listpack-entries 9", *ONCE_IGNORED)
-        for number, line in enumerate(ONCE_IGNORED, 2):
-            self.assertIn(f"skein.conf:{number}: Ignoring this invalid {line.split()[0]} line", server.log())
-        self.assertEqual([setting(server, f"set-max-listpack-{name}") for name in ("entries", "value")], ["9", "64"])
-        server.ask("CONFIG", "RELOAD")
-        server.ask("CONFIG", "SET", "set-max-listpack-value", 32)
-        self.assertLessEqual(set(ONCE_IGNORED), set(self.rewrite_and_restart(server)))
-        self.assertEqual(setting(server, "set-max-listpack-value"), "32")
-        self.assertIn("CONFIG SET failed", reply(server, "CONFIG SET set-max-listpack-value 1kb"))
+class Values(Case):
+    def test_the_largest_values_that_valkey_accepts_load(self):
+        server = self.start(f"cluster-slot-migration-log-max-len {2**63 - 1}", f"slot-migration-max-failover-repl-bytes {2**64 - 1}")
+        self.assertEqual(setting(server, "cluster-slot-migration-log-max-len"), str(2**63 - 1))
+        self.assertEqual(setting(server, "slot-migration-max-failover-repl-bytes"), "-1")
 
     def test_a_cluster_node_restarts_with_unusual_names(self):
         server = self.start("cluster-enabled yes", *(f'{name} "a b,c=d\\n{"e" * 5000}"' for name in
@@ -88,8 +63,9 @@ class OnceIgnoredLines(Case):
         self.rewrite_and_restart(server)
         self.assertEqual(server.ask("CLUSTER", "MYID"), identity)
 
-    def test_other_invalid_lines_are_still_errors(self):
-        for line in ("log-format", "hash-max-listpack-entries many", "tls-auth-clients-user yes", "rdbcompression gzip"):
+    def test_an_invalid_value_is_an_error(self):
+        for line in ("log-format", "log-format text", "locale-collate xx_YY.UTF-8", "set-max-listpack-value 1kb",
+                     "hash-max-listpack-entries many", "tls-auth-clients-user yes", "rdbcompression gzip"):
             self.assertIn(f"skein.conf:1: {line.split()[0]}", self.check(1, line))
 
 
