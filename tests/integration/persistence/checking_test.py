@@ -64,6 +64,11 @@ class CheckingTest(unittest.TestCase):
         server.terminate()
         return pathlib.Path(server.folder)
 
+    def test_help(self):
+        for program in self.ours.values():
+            code, text = run(program, "--help")
+            self.assertEqual((0, ["Usage:", program.name]), (code, text.split()[:2]))
+
     def test_both_tools_accept_the_files_of_both_servers(self):
         for binary in (server_binary(), reference_binary()):
             for preamble in ("yes", "no"):
