@@ -9,6 +9,7 @@
 
 namespace skein {
 
+class ClusterNode;
 class Config;
 class LeaseWatch;
 class Log;
