@@ -15,7 +15,8 @@ function(skein_label_test test)
     list(APPEND labels quick)
   endif()
   # CI repeats these tests with sanitizers. The simulators and end-to-end tests are too slow for that, and the deep suite does it.
-  if(ARG_AREA STREQUAL "fuzz" OR (ARG_QUICK AND NOT test MATCHES "^(sim$|sim_|integration_)"))
+  # unit_layers only reads the source files.
+  if(ARG_AREA STREQUAL "fuzz" OR (ARG_QUICK AND NOT test MATCHES "^(sim$|sim_|integration_|unit_layers$)"))
     list(APPEND labels sanitized)
   endif()
   foreach(label ${labels})

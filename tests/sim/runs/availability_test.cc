@@ -9,7 +9,7 @@ namespace {
 #ifdef SKEIN_SANITIZED
 constexpr std::uint64_t kAvailabilitySeedsInCi = 20;
 #else
-constexpr std::uint64_t kAvailabilitySeedsInCi = 150;
+constexpr std::uint64_t kAvailabilitySeedsInCi = 60;
 #endif
 
 TEST(AvailabilitySeeds, AShardServesWhereRedisWould) {

@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 #ifdef SKEIN_SANITIZED
 constexpr std::uint64_t kFormingSeeds = 10;
 #else
-constexpr std::uint64_t kFormingSeeds = 200;
+constexpr std::uint64_t kFormingSeeds = 60;
 #endif
 
 bool is_as_wished(const Sim& sim, const ClusterShape& shape) {

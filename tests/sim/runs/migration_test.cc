@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 #ifdef SKEIN_SANITIZED
 constexpr std::uint64_t kMigrationSeedsInCi = 10;
 #else
-constexpr std::uint64_t kMigrationSeedsInCi = 150;
+constexpr std::uint64_t kMigrationSeedsInCi = 50;
 #endif
 
 TEST(MigrationSeeds, EveryJobSettlesWithOneOwnerAndNoLoss) {

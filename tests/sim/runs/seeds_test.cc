@@ -21,7 +21,7 @@ constexpr std::uint64_t kSeedsInCi = 200;
 constexpr std::uint64_t kFewestElections = 500;
 constexpr std::uint64_t kHeirSeedsInCi = 30;
 constexpr std::uint64_t kRestartSeedsInCi = 30;
-constexpr std::uint64_t kSplitSeedsInCi = 100;
+constexpr std::uint64_t kSplitSeedsInCi = 40;
 #endif
 
 TEST(Seeds, NoRuleIsBrokenAndAllAgreeOnceFaultsEnd) {

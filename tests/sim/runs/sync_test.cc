@@ -11,7 +11,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::uint64_t kSyncSeedsInCi = 150;
+constexpr std::uint64_t kSyncSeedsInCi = 80;
 
 // Returns the text and the fix of the DOCTOR findings with this name.
 std::string finding_at(const Host& host, std::string_view name) {

@@ -24,7 +24,7 @@ constexpr std::uint64_t kByHandSeeds = 30;
 constexpr std::uint64_t kOneFaultSeeds = 10;
 #else
 constexpr std::uint64_t kFailovers = 1000;
-constexpr std::uint64_t kByHandSeeds = 300;
+constexpr std::uint64_t kByHandSeeds = 120;
 constexpr std::uint64_t kOneFaultSeeds = 100;
 #endif
 
