@@ -9,9 +9,9 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import request_bytes, wait_until  # noqa: E402
-from testbed.findings import findings, wait_finding  # noqa: E402
+from testbed.findings import findings  # noqa: E402
 from testbed.groups import Group  # noqa: E402
-from testbed.sync import pause, resume, wait_info  # noqa: E402
+from testbed.sync import pause, resume, wait_finding, wait_info  # noqa: E402
 
 MEGABYTE = b"x" * (1 << 20)
 
