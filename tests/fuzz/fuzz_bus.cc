@@ -124,6 +124,7 @@ std::string repaired(std::string_view bytes, std::string_view sender, bool mark)
   packet.replace(kMarkAt, kMarkBytes, kMarkBytes, '\0');
   if (mark) {
     packet.replace(kMarkAt, 4, "SkCR");
+    packet[kHeaderBytes - 1] |= 0x08;  // Without this capability bit, the sender would count as Redis.
     const std::uint32_t sum = crc32c(0, packet);
     for (std::size_t i = 0; i < 4; ++i) packet[kMarkAt + 4 + i] = static_cast<char>(sum >> (24 - 8 * i));
   }

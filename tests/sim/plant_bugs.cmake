@@ -621,9 +621,9 @@ plant(cluster/node/sync/candidates.cc
 plant(cluster/node/rules/recovery.cc
   [[survey.has_restarted_member;]]
   [[(survey.has_restarted_member || sim::planted.time_out_without_member);]])
-plant(cluster/node/sync/candidates.cc
-  [[copy.ignores_versions = !report]]
-  [[copy.ignores_versions = !report || sim::planted.rank_like_older_release || sim::planted.compare_any_file]])
+plant(cluster/node/rules/recovery.cc
+  [[situation.is_synchronous && has_unversioned_data(copy)]]
+  [[situation.is_synchronous && (has_unversioned_data(copy) || sim::planted.compare_any_file)]])
 plant(cluster/node/failover/manual_failover.cc
   [[!is_recent_answer(arrival)]]
   [[!is_recent_answer(arrival) && !sim::planted.accept_late_offer]])
@@ -880,8 +880,8 @@ plant(cluster/node/failover/replica_migration.cc
   [[exchange.has_lent]]
   [[exchange.has_lent && !sim::has_exchange_bug("migrate_to_lender")]])
 plant(cluster/node/members/spare_search.cc
-  [[health_.at(kSelf).exchange.has_lent]]
-  [[(health_.at(kSelf).exchange.has_lent && !sim::has_exchange_bug("stop_without_replica"))]])
+  [[announced(kSelf).exchange.has_lent]]
+  [[(announced(kSelf).exchange.has_lent && !sim::has_exchange_bug("stop_without_replica"))]])
 plant(cluster/node/placement/replica_exchange.cc
   [[if (!departure_)]]
   [[if (!departure_ || sim::has_exchange_bug("never_go_back"))]])
@@ -918,8 +918,8 @@ plant(cluster/node/sync/in_sync_set.cc
   [[may_succeed =]]
   [[may_succeed = !sim::has_sick_bug("remove_successor") &&]])
 plant(cluster/node/sync/port_check.cc
-  [[report->was_port_open]]
-  [[report->was_port_open && !sim::has_sick_bug("ignore_open_port")]])
+  [[(report.was_port_open]]
+  [[(report.was_port_open && !sim::has_sick_bug("ignore_open_port")]])
 plant(cluster/node/failover/failback.cc
   [[uses_.reports.is_healthy(self().id)]]
   [[(sim::has_sick_bug("fail_back_while_sick") || uses_.reports.is_healthy(self().id))]])
@@ -945,8 +945,8 @@ plant(cluster/node/sync/role_alignment.cc
   [[if (self().is_replica())]]
   [[if (self().is_replica() && !sim::has_sick_bug("ignore_recorded_primary"))]])
 plant(cluster/node/state/vote_release.cc
-  [[if (!answer]]
-  [[if (sim::has_sick_bug("exit_with_vote") || !answer]])
+  [[if (!primary.status]]
+  [[if (sim::has_sick_bug("exit_with_vote") || !primary.status]])
 plant(cluster/node/shard_record/acceptors.cc
   [[(survived && !survives)]]
   [[(survived && !survives && !sim::has_sick_bug("retire_despite_hosts"))]])

@@ -106,7 +106,6 @@ struct PlantedBugs {
   bool ignore_sealed_version = false;
   bool ignore_sealed_incarnation = false;
   bool time_out_without_member = false;
-  bool rank_like_older_release = false;  // Not a bug: synchronous recovery does this in a rolling upgrade.
 
   bool ignore_accepted_value = false;      // 11: does not adopt an accepted value
   bool vote_before_saving = false;         // 11: reports a vote before it is saved

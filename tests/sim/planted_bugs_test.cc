@@ -490,19 +490,13 @@ TEST(PlantedRecoveryBug, EachOmittedRuleIsCaught) {
   EXPECT_THAT(run_with_bug(&PlantedBugs::ignore_sealed_version, seal_scenarios(), "older_file_is_put_back"),
               loses);
   EXPECT_THAT(run_with_bug(&PlantedBugs::ignore_sealed_incarnation, seal_scenarios(),
-                           "downgraded_and_upgraded_again"),
+                           "older_seal_is_put_back"),
               loses);
   EXPECT_THAT(run_with_bug(&PlantedBugs::forget_proof, seal_scenarios(),
                            "primary_returns_with_an_uncommitted_write"),
               testing::HasSubstr("as a last copy"));
   EXPECT_THAT(run_with_bug(&PlantedBugs::ignore_proof, seal_scenarios(), "sealed_replica_returns_alone"),
               testing::HasSubstr("does not serve"));
-}
-
-// This is the control run for compare_any_file, which matters only without versions.
-TEST(PlantedRecoveryBug, TheRankingOfOlderReleasesIgnoresAnAbandonedFile) {
-  EXPECT_EQ(run_with_bug(&PlantedBugs::rank_like_older_release, sync_scenarios(), "abandoned_file_is_loaded"),
-            "");
 }
 
 TEST(PlantedSealBug, EachOmittedRuleIsCaught) {

@@ -55,8 +55,8 @@ FINDING(kBoundToLoopback, kWarning, "The other nodes cannot reach this one",
         kNone, kUnsynced | kOutage, kNode)
 FINDING(kOtherNodeFault, kWarning, "Another node has a problem",
         "Another node reports a full or failing disk, full memory, a rejected login, an unusable certificate, "
-        "or that it would not restart. The finding quotes the first such finding of up to six nodes. Redis, "
-        "Valkey and Skein before 0.2.0 do not report their faults.")
+        "or that it would not restart. The finding quotes the first such finding of up to six nodes. Redis and "
+        "Valkey do not report their faults.")
 FINDING(kFullOfClients, kCritical, "The client limit is reached",
         "The server has reached `maxclients`, which also counts cluster bus connections.")
 FINDING(kSlowScript, kCritical, "A script is blocking clients",
@@ -213,7 +213,7 @@ FINDING(kShardDown, kCritical, "A shard is down",
         "primary. Every node reports up to six such shards, and quotes their own findings. Within the "
         "quotation marks, \"this node\" means the quoted node.\n\n"
         "A shard is not listed if it refuses clients only because of `cluster-require-full-coverage`, or if "
-        "its primary is reachable and runs Redis or Skein before 0.2.0.",
+        "its primary is reachable and runs Redis or Valkey.",
         kOutage)
 FINDING(kStateFail, kCritical, "Clients are refused",
         "`cluster_state` is `fail`. If no other finding gives the cause, the node has just started or "
@@ -353,7 +353,7 @@ FINDING(kQuorumPending, kWarning, "cluster-quorum is not in effect yet",
         "yet](../guide/sync-replication.md#turn-it-on). On a node with `primaries` this is only a notice: the "
         "node follows the cluster, but cannot be downgraded.")
 FINDING(kQuorumUnsupported, kWarning, "A node does not support cluster-quorum nodes",
-        "The cluster uses `cluster-quorum nodes`, and a Redis, Valkey or Skein before 0.2.0 has tried to join "
+        "The cluster uses `cluster-quorum nodes`, and a Redis, Valkey or Skein before 0.4.0 has tried to join "
         "within the last minute, or has taken over a node's ID.")
 FINDING(kOpenSlots, kWarning, "A slot migration is unfinished",
         "This node has slots in the migrating or importing state, which is normal only during resharding.")
@@ -404,7 +404,7 @@ FINDING(kUsersDiffer, kNotice, "Users or passwords differ between nodes",
         "The named nodes have other ACL users, rules or passwords than most nodes.\n\n"
         "Without a required `cluster-secret`, passwords are compared over the client ports. `masteruser` then "
         "needs `+cluster|summary` and `+acl|list`; otherwise only the number of passwords is compared. Nodes "
-        "that are down, or that run Redis or Skein before 0.2.0, are left out of this finding, "
+        "that are down, or that run Redis or Valkey, are left out of this finding, "
         "`kFunctionsDiffer` and `kSettingsDiffer`.")
 FINDING(kFunctionsDiffer, kNotice, "Function libraries differ between nodes",
         "The named primaries have other function libraries than most primaries.")
@@ -424,10 +424,6 @@ FINDING(kNoFunctions, kNotice, "A shard has no function libraries",
         "This primary has no function libraries although another primary does.")
 FINDING(kNodeTimeoutLow, kNotice, "The node timeout is very low",
         "`cluster-node-timeout` is below one second.")
-FINDING(kSyncLeaseUnsupported, kNotice, "Older nodes do not support read leases",
-        "A member or another primary runs Skein 0.1.0, which has no [read "
-        "leases](../guide/guarantees.md#consistency). This primary can therefore answer with stale data just "
-        "after it has been replaced.")
 FINDING(kSyncStillAcceptor, kNotice, "A stopping node's vote is still needed",
         "This node delays its shutdown, because some shards still need its vote. `shutdown-timeout` or "
         "`SHUTDOWN NOW` ends the wait, but those shards may then report [`kSyncNoQuorum`](#ksyncnoquorum) "
@@ -440,8 +436,7 @@ FINDING(kNoAof, kNotice, "Synchronous replication runs without an AOF",
         "Replication is synchronous, but this node has no AOF. Witnesses and caches with "
         "`cluster-replace-by-hostname yes` do not get this notice.")
 FINDING(kPlaintextAccepted, kWarning, "Only some nodes accept plaintext clients",
-        "Some nodes accept only TLS clients, but the named ones also accept plaintext. Releases before 0.4.0 "
-        "do not report this.")
+        "Some nodes accept only TLS clients, but the named ones also accept plaintext.")
 FINDING(kOpenBus, kNotice, "The cluster bus has no authentication",
         "Clients need a password, but the cluster bus listens beyond loopback [without "
         "authentication](../guide/security.md#cluster-bus-authentication).")

@@ -113,12 +113,12 @@ std::optional<PacketFault> check_header(const wire::Header& wire_header, Packet&
   const auto flags = static_cast<std::uint8_t>(wire_header.message_flags[0]);
   packet.paused = (flags & wire::kPaused) != 0;
   const auto quorum_flags = static_cast<std::uint8_t>(wire_header.message_flags[2]);
-  packet.quorum =
-      (quorum_flags & wire::kWantsNodeQuorum) != 0 ? ClusterQuorum::kNodes : ClusterQuorum::kPrimaries;
-  if (!packet.marked || (quorum_flags & wire::kSupportsNodeQuorum) == 0) packet.quorum.reset();
+  packet.quorum = packet.marked && (quorum_flags & wire::kWantsNodeQuorum) != 0 ? ClusterQuorum::kNodes
+                                                                                : ClusterQuorum::kPrimaries;
   packet.is_witness = packet.marked && (quorum_flags & wire::kIsWitness) != 0;
   packet.rewrites_aof = packet.marked && (quorum_flags & wire::kRewritesAof) != 0;
-  packet.reads_batches = packet.marked && (quorum_flags & wire::kReadsBatches) != 0;
+  // This is the newest capability bit, so it implies the others.
+  packet.has_capabilities = packet.marked && (quorum_flags & wire::kReadsBatches) != 0;
   packet.forced = (flags & wire::kForceAck) != 0;
   packet.understands_extensions = (flags & wire::kExtensionData) != 0;
   packet.slots = wire::text(wire_header.slots);
@@ -448,7 +448,6 @@ std::variant<Packet, PacketFault> decode_packet(std::string_view bytes) {
   const auto own_flags = static_cast<std::uint8_t>(packet.marked ? header.own_flags[0] : 0);
   packet.hears_key_events = (own_flags & wire::kHearsKeyEvents) != 0;
   packet.has_functions = (own_flags & wire::kHasFunctions) != 0;
-  packet.migrates_slots = (own_flags & wire::kMigratesSlots) != 0;
   packet.reports_tie = (own_flags & wire::kReportsTie) != 0;
   packet.port_is_tls = (own_flags & wire::kPortIsTls) != 0;
   packet.answers_ping = (own_flags & wire::kAnswersPing) != 0;

@@ -62,13 +62,13 @@ std::string begin_packet(const PacketHeader& from, std::size_t body_bytes) {
   if (from.understands_extensions) flags |= wire::kExtensionData;
   header.message_flags[0] = static_cast<char>(flags);
   header.message_flags[2] = static_cast<char>(
-      (from.quorum ? wire::kSupportsNodeQuorum : 0) | (from.is_witness ? wire::kIsWitness : 0) |
-      (from.rewrites_aof ? wire::kRewritesAof : 0) | (from.reads_batches ? wire::kReadsBatches : 0) |
+      (from.has_capabilities ? wire::kSupportsNodeQuorum : 0) | (from.is_witness ? wire::kIsWitness : 0) |
+      (from.rewrites_aof ? wire::kRewritesAof : 0) | (from.has_capabilities ? wire::kReadsBatches : 0) |
       (from.quorum == ClusterQuorum::kNodes ? wire::kWantsNodeQuorum : 0));
   header.own_flags[0] = static_cast<char>(
       (from.hears_key_events ? wire::kHearsKeyEvents : 0) | (from.disk_fails ? wire::kDiskFails : 0) |
       (from.port_is_tls ? wire::kPortIsTls : 0) | (from.answers_ping ? wire::kAnswersPing : 0) |
-      (from.has_functions ? wire::kHasFunctions : 0) | (from.migrates_slots ? wire::kMigratesSlots : 0) |
+      (from.has_functions ? wire::kHasFunctions : 0) | (from.has_capabilities ? wire::kMigratesSlots : 0) |
       (from.reports_tie ? wire::kReportsTie : 0));
   return bytes;
 }

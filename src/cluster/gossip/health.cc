@@ -36,14 +36,27 @@ const NodeHealth& HealthTable::at(NodeIndex index) const {
   return rows_[index.value];
 }
 
+const Announcement& HealthTable::announced(NodeIndex index) const {
+  SKEIN_ASSERT(index.value < announcements_.size());
+  return announcements_[index.value];
+}
+
+Announcement& HealthTable::edit_announcement(NodeIndex index) {
+  SKEIN_ASSERT(index.value < announcements_.size());
+  return announcements_[index.value];
+}
+
 void HealthTable::on_added(NodeIndex index, MonoTime now) {
   if (rows_.size() <= index.value) rows_.resize(std::size_t{index.value} + 1);
   rows_[index.value] = NodeHealth{.added = now};
+  announcements_.resize(rows_.size());
+  announcements_[index.value] = {};
 }
 
 void HealthTable::on_removed(NodeIndex index) {
   for (auto& row : rows_) withdraw_fail_report(row, index);
   at(index) = NodeHealth{};
+  announcements_[index.value] = {};
 }
 
 void note_progress(NodeHealth& replica, ReplOffset offset, ReplOffset of_primary, MonoTime now) {

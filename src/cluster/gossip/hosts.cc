@@ -9,16 +9,17 @@ HostNames::HostNames(const Topology& topology, const HealthTable& health)
   topology.for_each_node([&](NodeIndex index, const Node& node) {
     if (node.has_failed() || node.in_handshake() || health.at(index).hearsay) return;
     if (node.is_suspected() && health.at(index).data_received == MonoTime{}) return;  // Its zone is unknown.
-    all_have_one = all_have_one && !health.at(index).zone.empty();
-    differ = differ || health.at(index).zone != health.at(kSelf).zone;
+    all_have_one = all_have_one && !health.announced(index).zone.empty();
+    differ = differ || health.announced(index).zone != health.announced(kSelf).zone;
   });
   uses_zones_ = all_have_one && differ;
 }
 
 std::string_view HostNames::of(NodeIndex index) const {
+  const Announcement& announced = health_.announced(index);
+  if (!announced.host.empty()) return announced.host;
+  if (uses_zones_) return announced.zone;
   const NodeHealth& heard = health_.at(index);
-  if (!heard.host.empty()) return heard.host;
-  if (uses_zones_) return heard.zone;
   // Behind source NAT the node table has the gateway's address for every node, so use the address that last
   // answered.
   if (heard.unverified_source && !heard.answered_at.empty()) return heard.answered_at;
@@ -26,7 +27,7 @@ std::string_view HostNames::of(NodeIndex index) const {
 }
 
 std::string_view HostNames::zone_of(NodeIndex index) const {
-  return uses_zones_ ? health_.at(index).zone : std::string_view{};
+  return uses_zones_ ? health_.announced(index).zone : std::string_view{};
 }
 
 std::vector<Location> HostNames::locations() const {

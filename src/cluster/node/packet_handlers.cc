@@ -6,28 +6,6 @@
 
 namespace skein::member {
 
-namespace {
-
-// Records the sender's zone, host and readiness for failback and the exchange of replicas. A PING without
-// them ends that readiness, because the sender lacks these features or has just started. A PONG without them
-// does not, because broadcast PONGs always omit these fields.
-void learn_placement(NodeHealth& sender, const Packet& heartbeat) {
-  if (heartbeat.placement) {
-    sender.failback = heartbeat.placement->failback;
-    sender.zone = heartbeat.placement->zone;
-    sender.host = heartbeat.placement->host;
-    sender.exchange = heartbeat.placement->exchange;
-  } else if (heartbeat.is_of_valkey) {
-    sender.zone.clear();
-    sender.exchange = {};
-  } else if (heartbeat.type == MessageType::kPing) {
-    sender.failback = FailbackMode::kNo;
-    sender.exchange = {};
-  }
-}
-
-}  // namespace
-
 void Member::register_packet_handlers() {
   using enum Packets::Stage;
   packets.on(kUnownedLink, [this](const Arrival& arrival) {
@@ -42,7 +20,7 @@ void Member::register_packet_handlers() {
   packets.on(kHeartbeat, sync_messages, &SyncMessages::on_heartbeat);
   packets.on(kHeartbeat, lease_grants, &LeaseGrants::on_heartbeat);
   packets.on(kHeartbeat, read_lease, &ReadLease::on_heartbeat);
-  packets.on(kHeartbeat, datasets, &Datasets::on_heartbeat);
+  packets.on(kHeartbeat, packets, &Packets::learn_dataset);
   packets.on(kHeartbeat, guard_state, &GuardState::check_primary_link);
   packets.on(kHeartbeat, *this, &Member::answer_ping);
   packets.on(kHeartbeat, *this, &Member::on_outbound_reply);
@@ -68,29 +46,22 @@ void Member::register_packet_handlers() {
   packets.on(kAnswer, open_votes, &OpenVotes::on_answer);
   packets.on(kAnswer, role_checker, &RoleChecker::on_answer);
   packets.on(kAnswer, removal_check, &RemovalCheck::on_answer);
-  packets.on(kAnswer, exchange, &ReplicaExchange::on_answer);
+  packets.on(kAnswer, packets, &Packets::learn_released_replica);
   packets.on(kAnswer, detector, &FailureDetector::on_pong);
   packets.on(kAnswer, path_probes, &PathProbes::on_answer);
 
   packets.on(kVerifiedHeartbeat, [this](const Arrival& arrival) {
-    // Update the sender's shard ID and identity, unless the packet is a Skein broadcast, which carries
-    // neither.
-    if (!arrival.packet.marked || !arrival.packet.shard.is_none()) {
-      health(arrival.sender).shard = arrival.packet.shard;
-      if (std::exchange(health(arrival.sender).last_shard, arrival.packet.shard) != arrival.packet.shard &&
-          (topology_.node(arrival.sender).is_voter() || arrival.packet.shard == shared_.own_shard_id()))
-        save_lazily();
-      rows.set_identity(arrival.sender, arrival.packet.identity);
-    }
-    health(arrival.sender).is_valkey = arrival.packet.is_of_valkey;
-    learn_placement(health(arrival.sender), arrival.packet);
+    if (!arrival.packet.describes_identity()) return;
+    if (std::exchange(health(arrival.sender).last_shard, arrival.packet.shard) != arrival.packet.shard &&
+        (topology_.node(arrival.sender).is_voter() || arrival.packet.shard == shared_.own_shard_id()))
+      save_lazily();
+    rows.set_identity(arrival.sender, arrival.packet.identity);
   });
   packets.on(kVerifiedHeartbeat, guard_state, &GuardState::learn_loss);
   packets.on(kVerifiedHeartbeat, manual_failover, &ManualFailover::on_heartbeat);
   packets.on(kVerifiedHeartbeat, messages, &PubSubRelay::on_heartbeat);
   packets.on(kVerifiedHeartbeat, port_check, &PortCheck::on_heartbeat);
   packets.on(kVerifiedHeartbeat, path_probes, &PathProbes::on_heartbeat);
-  packets.on(kVerifiedHeartbeat, outages, &Outages::on_heartbeat);
   packets.on(kVerifiedHeartbeat, shard_watch, &ShardWatch::on_heartbeat);
   packets.on(kVerifiedHeartbeat, claims, &Claims::on_heartbeat);
   packets.on(kVerifiedHeartbeat, moves, &SlotMoves::learn_open_slots);

@@ -69,7 +69,10 @@ void Packets::on_packet(const PacketOrigin& origin, std::string_view bytes, Now 
     if (arrival.sender_is_settled) run(packet->type, arrival);
   } else if (run(kHeartbeat, arrival)) {
     if (uses_.detector.is_answer(arrival)) run(kAnswer, arrival);
-    if (arrival.sender_is_settled) run(kVerifiedHeartbeat, arrival);
+    if (arrival.sender_is_settled) {
+      learn_heartbeat(arrival);
+      run(kVerifiedHeartbeat, arrival);
+    }
   }
   run(kAfterPacket, arrival);
 }
@@ -78,7 +81,8 @@ bool Packets::run(Trigger trigger, Arrival& arrival) {
   return std::ranges::all_of(handlers_[trigger], [&](const auto& handler) { return handler(arrival); });
 }
 
-// Returns why a well-formed packet must be dropped, or an empty string if it is acceptable.
+// Returns why a well-formed packet must be dropped, or an empty string if it is acceptable. Also
+// updates the sender's kind.
 std::string_view Packets::find_fault(const Packet& packet, LinkId link, NodeIndex sender, MonoTime now) {
   std::uint64_t greatest = std::max(packet.current_epoch.value, packet.config_epoch.value);
   if (const auto* update = std::get_if<UpdateBody>(&packet.body))
@@ -88,16 +92,19 @@ std::string_view Packets::find_fault(const Packet& packet, LinkId link, NodeInde
   if (sender.is_none() || sender == kSelf) return {};
   NodeHealth& heard = health(sender);
   LinkId& marked_link = link.is_inbound() ? links(sender).marked_in : links(sender).marked_out;
-  if (packet.marked) {
+  PeerKind& kind = health_.edit_announcement(sender).kind;
+  // On a new link a missing checksum is accepted at once, because the node may have been restarted as Redis.
+  if (!packet.marked && kind == PeerKind::kSkein && link == marked_link &&
+      ++heard.unmarked_in_a_row < kUnmarkedLimit)
+    return "it has no checksum, unlike earlier packets on the same link";
+  if (packet.has_capabilities) {
     marked_link = link;
-    heard.marks_packets = true;
     heard.unmarked_in_a_row = 0;
-  } else if (heard.marks_packets) {
-    // On a new link a missing checksum is accepted at once, because the node may have been restarted as
-    // Redis.
-    if (link == marked_link && ++heard.unmarked_in_a_row < kUnmarkedLimit)
-      return "it has no checksum, unlike earlier packets on the same link";
-    heard.marks_packets = false;
+    kind = PeerKind::kSkein;
+  } else if (const Node& node = topology_.node(sender); node.in_handshake() || node.id == packet.sender) {
+    kind = packet.is_of_valkey ? PeerKind::kValkey : PeerKind::kRedis;
+  } else if (kind == PeerKind::kSkein) {
+    kind = PeerKind::kUnheard;  // Another node has answered at the peer's address.
   }
   if (lead > kLargeEpochJump && !topology_.node(sender).in_handshake() && !heard.hearsay) {
     if (last_jump_ != MonoTime{} && now - last_jump_ < kEpochJumpInterval)
@@ -135,16 +142,53 @@ void Packets::learn_header(const Arrival& arrival) {
   const Packet& packet = arrival.packet;
   uses_.epochs.learn_current_epoch(packet.current_epoch);
   health(arrival.sender).offset = packet.offset;
-  health(arrival.sender).has_functions = packet.has_functions;
-  health(arrival.sender).migrates_slots = packet.migrates_slots;
-  health(arrival.sender).quorum = packet.quorum.value_or(ClusterQuorum::kPrimaries);
-  health(arrival.sender).lacks_node_quorum = !packet.quorum;
-  health(arrival.sender).disk_fails = packet.disk_fails;
-  health(arrival.sender).rewrites_aof = packet.rewrites_aof;
+  Announcement& sender = health_.edit_announcement(arrival.sender);
+  sender.quorum = packet.quorum;
+  sender.has_functions = packet.has_functions;
+  sender.disk_fails = packet.disk_fails;
+  sender.rewrites_aof = packet.rewrites_aof;
   if (const NodeIndex primary = topology_.node(arrival.sender).primary; !primary.is_none()) {
     note_progress(health(arrival.sender), packet.offset, uses_.views.shown_offset(primary), arrival.now.mono);
   }
   health(arrival.sender).current_epoch = packet.current_epoch;
+}
+
+void Packets::learn_heartbeat(const Arrival& arrival) {
+  const Packet& packet = arrival.packet;
+  Announcement& sender = health_.edit_announcement(arrival.sender);
+  sender.hears_key_events = packet.hears_key_events;
+  if (packet.describes_identity()) sender.shard = packet.shard;
+  if (packet.placement) {
+    sender.failback = packet.placement->failback;
+    sender.zone = packet.placement->zone;
+    sender.host = packet.placement->host;
+    sender.exchange = packet.placement->exchange;
+  } else if (packet.is_of_valkey) {
+    sender.zone.clear();
+    sender.exchange = {};
+  } else if (packet.type == MessageType::kPing) {
+    // The sender is Redis or has just started, so it is not ready for a failback or an exchange of replicas.
+    sender.failback = FailbackMode::kNo;
+    sender.exchange = {};
+  }
+  if (!packet.describes_state()) return;
+  sender.fitness = packet.fitness.value_or(FitnessReport{}).sender;
+  sender.outage = packet.outage;
+  sender.fault = packet.fault;
+}
+
+void Packets::learn_dataset(const Arrival& arrival) {
+  if (!arrival.sender_is_settled || !arrival.packet.describes_state()) return;
+  Announcement& sender = health_.edit_announcement(arrival.sender);
+  sender.dataset = arrival.packet.dataset;
+  sender.dataset_at = arrival.now.mono;
+}
+
+void Packets::learn_released_replica(const Arrival& arrival) {
+  const auto& placement = arrival.packet.placement;
+  if (arrival.responder() == kSelf) return;
+  health_.edit_announcement(arrival.responder()).released_replica =
+      placement ? placement->released_replica : NodeId{};
 }
 
 }  // namespace skein::member

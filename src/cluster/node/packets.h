@@ -1,4 +1,5 @@
-// Validates each incoming cluster bus packet and passes it to the registered handlers (packet_handlers.cc).
+// Validates each incoming cluster bus packet, updates its sender's Announcement, and passes the packet to the
+// registered handlers (packet_handlers.cc).
 #pragma once
 
 #include <map>
@@ -62,10 +63,17 @@ class Packets final : public Part {
   void note_drop(const PacketOrigin& origin, const NodeId& named, std::string_view reason, Now now);
   [[nodiscard]] std::uint64_t refused() const { return refused_packets_; }
 
+  // A handler for kHeartbeat. It must run before the heartbeat is answered, because the answer can depend on
+  // the sender's report.
+  void learn_dataset(const Arrival& arrival);
+  // A handler for kAnswer. Only an answer can release a replica, because the age of other packets is unknown.
+  void learn_released_replica(const Arrival& arrival);
+
  private:
   [[nodiscard]] std::string_view find_fault(const Packet& packet, LinkId link, NodeIndex sender,
                                             MonoTime now);
   void learn_header(const Arrival& arrival);
+  void learn_heartbeat(const Arrival& arrival);
   bool run(Trigger trigger, Arrival& arrival);
 
   const Uses uses_;

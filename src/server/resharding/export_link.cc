@@ -93,7 +93,6 @@ void ExportLink::on_reply(const Reply& reply) {
   const std::string_view name = reply.parts.size() > 2 ? std::string_view(reply.parts[2].text) : "";
   if (name == link_messages::kAck) {
     const std::string_view note = reply.parts.size() > 3 ? std::string_view(reply.parts[3].text) : "";
-    can_target_save_ = can_target_save_ || note == link_messages::kCanSave;
     if (note == link_messages::kCanSave) target_modules_ = ModuleSet::parse(reply.parts.back().text);
     if (note == link_messages::kSaved) on_target_saved(reply.parts.back().text);
     return;
@@ -163,7 +162,7 @@ void ExportLink::on_snapshot_end(const Result<void>& outcome) {
 // request, this node defers its automatic saves, because the two nodes could otherwise alternate saves
 // forever.
 void ExportLink::request_save_if_needed(MonoTime now) {
-  if (stage_ != Stage::kStreaming || !can_target_save_ || has_sent_paused_) return;
+  if (stage_ != Stage::kStreaming || has_sent_paused_) return;
   const std::uint64_t saves = parts_.snapshots.completed_saves();
   if (!has_unsaved_writes_) own_saves_ = saves;
   if (waits_for_save() || (target_save_time_ ? saves == own_saves_ : !parts_.listener.has_data_on_disk()))

@@ -81,7 +81,6 @@ class ExportLink final : private EffectTap {
   SlotBitmap slots_;
   Stage stage_ = Stage::kEstablishing;
   bool has_sent_paused_ = false;
-  bool can_target_save_ = false;
   ModuleSet target_modules_;
   // True if the slots have been written to since the target was last asked to save.
   bool has_unsaved_writes_ = true;

@@ -17,11 +17,10 @@ namespace skein::link_messages {
 // The source and the target each send ACK once a second, so that the other node can detect a dead connection.
 inline constexpr std::string_view kAck = "ACK";
 inline constexpr seconds kAckInterval{1};
-// An ACK can have SIZE, CAN-SAVE, SAVE or SAVED as an extra argument, which older versions ignore.
+// An ACK can have SIZE, CAN-SAVE, SAVE or SAVED as an extra argument.
 // SIZE is followed by the source's estimate of the keys' memory usage in bytes.
 inline constexpr std::string_view kSize = "SIZE";
-// The target announces that it supports SAVE. The built-in modules whose values it accepts follow as one
-// word.
+// The target sends this first. The built-in modules whose values it accepts follow as one word.
 inline constexpr std::string_view kCanSave = "CAN-SAVE";
 inline constexpr std::string_view kSave = "SAVE";  // The source asks the target to put the keys on disk.
 // The target's answer to SAVE. It is followed by AOF, RDB or NONE, which says where the keys are stored.

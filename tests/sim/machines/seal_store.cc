@@ -24,11 +24,11 @@ void assign_version(std::map<insync::Incarnation, std::optional<DataVersion>>& a
 }  // namespace
 
 void SealStore::on_start() {
-  is_downgraded_ = starts_downgraded_;
   is_fsyncing_data_ = false;
   proven_.reset();
-  if (is_downgraded_) return;
-  const auto file = host_.disk_.read(kSealFileName);
+  if (std::exchange(puts_back_file_, false) && loaded_file_)
+    host_.disk_.write(kSealFileName, Content([text = *loaded_file_] { return text; }));
+  const auto& file = loaded_file_ = host_.disk_.read(kSealFileName);
   was_torn_ = file && file->size() < insync::encode_seal_file(std::nullopt).size();
   const auto loaded = insync::parse_seal_file(file.value_or(""));
   host_.node_->sync.on_seal_loaded(loaded);
@@ -47,7 +47,7 @@ void SealStore::update() {
   assign_version(acknowledged_, host_);
   ClusterNode& node = *host_.node_;
   insync::SealStatus status{host_.data().stamp(), std::nullopt};
-  if (is_fsync_always_ && !is_downgraded_) status.fsynced = stamp_of_file(host_.files_.fsynced());
+  if (is_fsync_always_) status.fsynced = stamp_of_file(host_.files_.fsynced());
   const auto next = node.sync.update_seal(status, host_.now().mono);
   if (node.sync.seal().awaits_disk() && !host_.data().data().is_at_position_of(host_.files_.fsynced()) &&
       !std::exchange(is_fsyncing_data_, true)) {
@@ -89,7 +89,7 @@ void SealStore::finish(const Result<void>& outcome) {
 
 void SealStore::on_clean_stop() {
   const auto seal = host_.node().sync.final_seal(host_.data().stamp());
-  if (!seal || is_downgraded_ || fault_ != Fault::kNone) return;
+  if (!seal || fault_ != Fault::kNone) return;
   assign_version(acknowledged_, host_);
   write(seal);
   fsync();

@@ -23,8 +23,8 @@ class SealStore {
   void set_fsync_always(bool is_on) { is_fsync_always_ = is_on; }
   [[nodiscard]] bool is_fsync_always() const { return is_fsync_always_; }
   void set_fault(Fault fault) { fault_ = fault; }
-  // Makes later starts run a release that neither reads nor writes the file.
-  void set_downgraded(bool is_downgraded) { starts_downgraded_ = is_downgraded; }
+  // Makes the next start find the file that the last start found.
+  void put_back_loaded_file() { puts_back_file_ = true; }
   // Returns whether the host has started with a seal of this incarnation, and with data that reaches it.
   [[nodiscard]] bool has_provable_files(insync::Incarnation listed) const { return proven_ == listed; }
 
@@ -47,8 +47,8 @@ class SealStore {
   Host& host_;
   bool was_torn_ = false;
   bool is_fsync_always_ = false;
-  bool starts_downgraded_ = false;
-  bool is_downgraded_ = false;
+  bool puts_back_file_ = false;
+  std::optional<std::string> loaded_file_;
   bool is_fsyncing_data_ = false;
   Fault fault_ = Fault::kNone;
   std::optional<insync::Incarnation> proven_;

@@ -120,9 +120,8 @@ void successor_migrates_at_once(SyncStage& stage) {
   request.slots.set(Slot{0});
   race_with_second_successor(stage, target, [&] {
     return stage.members_at(stage.replica) == 1 && stage.replica.node().topology().self().is_primary() &&
-           stage.replica.operate([&](ClusterNode& node, Now now) {
-             return node.migrator().start_exports({&request, 1}, now);
-           });
+           stage.replica.operate(
+               [&](ClusterNode& node, Now now) { return node.migrator().start_exports({&request, 1}, now); });
   });
 }
 
@@ -158,6 +157,29 @@ void successor_is_accepted_slowly(SyncStage& stage) {
     stage.sim.journal().violation("the acceptors still confirm a record whose successor they have accepted");
 }
 
+// Redis grants no lease, and the primary cannot reach the acceptors to confirm its role or to remove the
+// member.
+void member_returns_as_redis(SyncStage& stage) {
+  const auto restart_replica = [&](bool as_skein) {
+    stage.replica.kill();
+    stage.replica.configure([&](NodeSettings& settings) { settings.mark_packets = as_skein; });
+    stage.replica.start();
+  };
+  const auto serves_reads = [&] {
+    const auto reply = stage.request(stage.primary, true, 500ms);
+    return reply && reply->answer == WriteAnswer::kAcknowledged;
+  };
+  stage.sim.run_for(20s);
+  for (const std::uint32_t acceptor : {1U, 2U}) stage.sim.cut(stage.primary.id(), stage.host(acceptor).id());
+  restart_replica(false);
+  stage.sim.run_for(3s);
+  if (serves_reads()) stage.sim.journal().violation("the primary serves reads without a lease");
+  stage.sim.heal();
+  if (!stage.await_write(stage.primary, 30s) || !serves_reads())
+    stage.sim.journal().violation("the primary does not serve without the Redis member");
+  restart_replica(true);
+}
+
 }  // namespace
 
 void use_fast_network(SyncStage& stage) {
@@ -172,6 +194,7 @@ std::span<const SyncScenario> lease_scenarios() {
       {"paused_primary_is_replaced", {}, paused_primary_is_replaced},
       {"successor_is_replaced_at_once", {.replicas_each = 2}, successor_is_replaced_at_once},
       {"successor_migrates_at_once", {}, successor_migrates_at_once},
+      {"member_returns_as_redis", {.node_timeout = 15s}, member_returns_as_redis},
       {"whole_shard_restarts", {}, whole_shard_restarts},
       {"successor_is_accepted_slowly", {.node_timeout = 15s}, successor_is_accepted_slowly}};
   return kScenarios;

@@ -49,9 +49,8 @@ class UnheardClaim : public testing::Test {
     ASSERT_NE(source_write_, 0U);
     MigrationRequest request{{}, target_.node_id()};
     request.slots.set(kSlot);
-    ASSERT_TRUE(source_.operate([&](ClusterNode& node, Now now) {
-      return node.migrator().start_exports({&request, 1}, now);
-    }));
+    ASSERT_TRUE(source_.operate(
+        [&](ClusterNode& node, Now now) { return node.migrator().start_exports({&request, 1}, now); }));
     ASSERT_TRUE(sim_.run_until([&] { return target_.node().topology().owner(kSlot) == kSelf; }, 2s, 50us));
     sim_.cut_off(target_.id());
     target_write_ = write(target_, kNewKey);

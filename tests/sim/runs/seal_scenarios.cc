@@ -197,16 +197,16 @@ void restarts_again_during_recovery(SyncStage& stage) {
   expect_service(stage, stage.primary);
 }
 
-// The older release leaves the seal in place while it acknowledges more writes.
-void downgraded_and_upgraded_again(SyncStage& stage) {
+// An operator restores the seal of an earlier clean stop, although the node has acknowledged more writes
+// since.
+void older_seal_is_put_back(SyncStage& stage) {
   stop_shard(stage);
-  stage.primary.seal().set_downgraded(true);
   stage.primary.start();
   stage.replica.start();
   expect_service(stage, stage.primary);
   await_in_sync(stage.sim);
   stage.sim.run_for(1100ms);  // The replica rewrites its AOF after a full sync.
-  stage.primary.seal().set_downgraded(false);
+  stage.primary.seal().put_back_loaded_file();
   restart_alone_from_snapshot(stage);
 }
 
@@ -243,7 +243,7 @@ std::span<const SyncScenario> seal_scenarios() {
       {"former_member_cannot_erase_its_seal", {.replicas_each = 2}, former_member_cannot_erase_its_seal},
       {"stopped_replica_returns_alone", {}, stopped_replica_returns_alone},
       {"restarts_again_during_recovery", {}, restarts_again_during_recovery},
-      {"downgraded_and_upgraded_again", {}, downgraded_and_upgraded_again},
+      {"older_seal_is_put_back", {}, older_seal_is_put_back},
       {"handovers_outrun_an_acceptor", {.node_timeout = 15s}, handovers_outrun_an_acceptor}};
   return kScenarios;
 }
@@ -260,7 +260,6 @@ void plan_seal_events(Sim& sim, std::uint64_t seed, nanoseconds span) {
     };
     store->set_fsync_always(!random.one_in(8));
     if (random.one_in(4)) for_a_while([store](bool is_on) { store->set_fsync_always(!is_on); });
-    if (random.one_in(10)) for_a_while([store](bool is_on) { store->set_downgraded(is_on); });
     for (const auto fault : {SealStore::Fault::kWritesFail, SealStore::Fault::kErasuresFailToo}) {
       if (random.one_in(12))
         for_a_while(

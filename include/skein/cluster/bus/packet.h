@@ -110,7 +110,7 @@ struct HeldData {
       false;  // of a replica: it goes on where the data of the primary end that asked (DataPosition)
   bool is_loading = false;                 // The replica cannot compare its data until it has loaded it.
   std::uint64_t keys = 0;                  // in the shard's slots
-  std::optional<ReplOffset> last_write{};  // As in DataStamp. Older releases do not send it.
+  std::optional<ReplOffset> last_write{};  // As in DataStamp. Only a replica's answer has it.
   bool is_placed = false;                  // The data is from a file that an operator has put in place.
   bool is_overdue = false;                 // The replica's primary has not served for the node timeout.
   friend bool operator==(const HeldData&, const HeldData&) = default;
@@ -196,10 +196,8 @@ struct PacketHeader {
   bool paused = false;  // writes are held for a manual failover
   bool forced = false;  // the vote is asked for although the primary is up
   bool understands_extensions = false;
-  bool has_functions = false;   // The sender has function libraries. Only in marked packets.
-  bool migrates_slots = false;  // The sender supports atomic slot migration. Only in marked packets.
-  // The sender's cluster-quorum. It is unset in packets from Redis and from releases without that directive.
-  std::optional<ClusterQuorum> quorum = ClusterQuorum::kPrimaries;
+  bool has_functions = false;  // The sender has function libraries. Only in marked packets.
+  ClusterQuorum quorum = ClusterQuorum::kPrimaries;  // The sender's cluster-quorum. Only in marked packets.
   // Set in an UPDATE that tells a candidate of another owner with the same config epoch. If `forced` is set
   // too, the sender voted for that owner.
   bool reports_tie = false;
@@ -212,7 +210,8 @@ struct PacketHeader {
   bool is_witness = false;  // Only marked packets say so.
   bool rewrites_aof =
       false;  // The sender has an AOF, and is rewriting or saving. Only marked packets say so.
-  bool reads_batches = false;  // The sender accepts message_batch.h. Only marked packets say so.
+  // The sender sets all capability bits, as every Skein since 0.4.0 does. Only marked packets say so.
+  bool has_capabilities = true;
 };
 
 // A view: it lives as long as the bytes it was decoded from.
@@ -223,6 +222,11 @@ struct Packet : PacketHeader {
   std::variant<std::monostate, FailBody, UpdateBody, PublishBody, ModuleBody> body;
 
   [[nodiscard]] GossipEntry gossip(std::size_t index) const;
+  // A Skein broadcast omits most extensions, which must not be taken for their withdrawal. These return false
+  // if the heartbeat says nothing about `shard` and `identity`, or about `dataset`, `fitness`, `outage` and
+  // `fault`.
+  [[nodiscard]] bool describes_identity() const { return !marked || !shard.is_none(); }
+  [[nodiscard]] bool describes_state() const { return !marked || placement.has_value(); }
   // Of heartbeats. A heartbeat without one says that the sender has none.
   std::string_view hostname;
   NodeId shard;  // Redis before 7.2 sends none.
@@ -295,7 +299,7 @@ struct Extensions {
   std::string_view outage{};
   std::string_view fault{};
   std::string_view sync{};
-  bool sync_has_claims = false;  // `sync` then goes into an extension that older releases ignore.
+  bool sync_has_claims = false;  // `sync` then goes into an extension with a different number.
   std::string_view migration{};
   std::string_view settings{};
   std::string_view fingerprint{};

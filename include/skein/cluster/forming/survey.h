@@ -16,7 +16,7 @@ struct SeedReply {
   NodeAddress address;
   Epoch current_epoch;
   bool serves = false;           // The seed reports cluster_state:ok.
-  std::optional<Answer> answer;  // Empty if the seed runs Redis or an older Skein.
+  std::optional<Answer> answer;  // Empty if the seed runs Redis or Valkey.
   std::string hostname{};
 };
 

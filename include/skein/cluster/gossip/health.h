@@ -9,15 +9,16 @@
 #include <string>
 #include <vector>
 
-#include <skein/base/cluster_quorum.h>
-#include <skein/base/failback_mode.h>
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
-#include <skein/cluster/topology/dataset_report.h>
-#include <skein/cluster/topology/placement.h>
+#include <skein/cluster/gossip/announcement.h>
 #include <skein/cluster/topology/topology.h>
 
 namespace skein {
+
+namespace member {
+class Packets;
+}
 
 // One primary's word that a node is down.
 struct FailReport {
@@ -40,35 +41,14 @@ struct NodeHealth {
   Epoch current_epoch;              // in its own last packet
   std::vector<FailReport> reports;  // by the reporter's index, rising
   std::uint32_t last_gossip_round = 0;
-  // Set by a packet with Skein's checksum; from then on one without by that link is a damaged one.
-  bool marks_packets = false;
-  std::uint8_t unmarked_in_a_row = 0;
-  bool hears_key_events = false;  // as its newest heartbeat says
-  NodeId shard;                   // as well; whoever names one also passes FORGET on
-  bool is_valkey = false;         // as well
-  bool rewrites_aof = false;
-  bool disk_fails = false;  // as its newest packet says
-  NodeId last_shard;        // Like `shard`, but it comes from nodes.conf until the first heartbeat.
-  // From its heartbeats: its availability zone, and under which rule it is ready to fail back.
-  std::string zone;
-  FailbackMode failback = FailbackMode::kNo;
-  std::string host;  // Its cluster-host-name.
-  ExchangeStatus exchange;
-  Fitness fitness;
+  std::uint8_t unmarked_in_a_row = 0;  // Packets that lacked Skein's checksum on a link that has carried it.
+  NodeId last_shard;  // Like Announcement::shard, but it comes from nodes.conf until the first heartbeat.
   // The result of this primary's check of that replica. It is unset for a node that announces no fitness.
   std::optional<Obstacle> checked;
-  NodeId released_replica;  // The replica that may leave this primary, according to its newest answer.
-  std::string outage;       // Why its shard is down, as in its heartbeats. Empty if it reports no outage.
-  std::string fault;        // A problem that only that node can see, in the same format.
   // Others have named it, and it has not answered by this node's link yet: such a node is neither
   // believed, nor saved, nor told on.
   bool hearsay = false;
   MonoTime named_at{};
-  bool has_functions = false;          // According to its newest packet.
-  std::optional<bool> migrates_slots;  // Whether it supports atomic slot migration, once it was heard.
-  // The node's cluster-quorum once it was heard, and whether it is Redis or a release without that directive.
-  std::optional<ClusterQuorum> quorum;
-  bool lacks_node_quorum = false;
   // Set while a CLUSTER FORGET of this node waits for a failover.
   std::optional<MonoTime> forget_deadline;
   // The host at which it last answered a connection from this node.
@@ -79,9 +59,6 @@ struct NodeHealth {
     MonoTime since;
   };
   std::optional<UnverifiedSource> unverified_source;
-  // The report in its newest heartbeat that could have carried one, and when that heartbeat arrived.
-  std::optional<DatasetReport> dataset;
-  MonoTime dataset_at{};
 
   [[nodiscard]] bool ping_pending() const { return ping_sent != MonoTime{}; }
   [[nodiscard]] bool was_heard_within(nanoseconds limit, MonoTime now) const {
@@ -93,12 +70,21 @@ class HealthTable {
  public:
   [[nodiscard]] NodeHealth& at(NodeIndex index);
   [[nodiscard]] const NodeHealth& at(NodeIndex index) const;
+  // Returns what the node last said about itself. For kSelf, it returns own_announcement().
+  [[nodiscard]] const Announcement& announced(NodeIndex index) const;
+  // Returns the fields that this node's heartbeats carry. Its kind and the header's fields are not used.
+  [[nodiscard]] Announcement& own_announcement() { return edit_announcement(kSelf); }
   void on_added(NodeIndex index, MonoTime now);
   // Forgets the node's row and its reports about others.
   void on_removed(NodeIndex index);
 
+ protected:
+  friend class member::Packets;  // The only writer of the peers' announcements.
+  [[nodiscard]] Announcement& edit_announcement(NodeIndex index);
+
  private:
   std::vector<NodeHealth> rows_;
+  std::vector<Announcement> announcements_;
 };
 
 // How long a report counts, and how long a failed primary with slots stays FAIL after it is

@@ -1,6 +1,6 @@
 // Connects to a replica as a client and sends it CLUSTER FAILOVER, so that it replaces this node.
 //
-// It is used for Redis, Valkey and older Skein replicas, which cannot be asked over the cluster bus. Only a
+// It is used for Redis and Valkey replicas, which cannot be asked over the cluster bus. Only a
 // failure of the request is reported here; the outcome of the failover is seen on the bus.
 #pragma once
 

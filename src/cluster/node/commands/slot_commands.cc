@@ -147,9 +147,9 @@ void SlotCommands::follow_set_slot(Args args) {
 bool SlotCommands::replicas_want_set_slot() const {
   bool has_valkey = false;
   for (const NodeIndex replica : topology_.replicas_of(kSelf)) {
-    const NodeHealth& heard = health_.at(replica);
-    if (!heard.is_valkey && !heard.marks_packets) return false;
-    has_valkey = has_valkey || heard.is_valkey;
+    const Announcement& peer = announced(replica);
+    if (!peer.is_valkey() && !peer.is_skein()) return false;
+    has_valkey = has_valkey || peer.is_valkey();
   }
   return has_valkey;
 }

@@ -26,8 +26,7 @@ std::string forget_everywhere(const Patient& p, const Node& node) {
 }
 
 std::string forget_all(const Patient& p, const Nodes& nodes) {
-  return list(
-      nodes, [&](NodeIndex index) { return forget_everywhere(p, p.topology.node(index)); }, "; ");
+  return list(nodes, [&](NodeIndex index) { return forget_everywhere(p, p.topology.node(index)); }, "; ");
 }
 
 std::string list_nodes(const Patient& p, const Nodes& nodes) {
@@ -65,7 +64,7 @@ Nodes replicas_by_data(const Patient& p, NodeIndex primary) {
   std::erase_if(replicas, [&](NodeIndex replica) { return p.topology.node(replica).is_flagged(); });
   const auto rank = [&](NodeIndex index) {
     return index == kSelf ? p.own_rank
-                          : DatasetRank::of(p.health.at(index).offset, p.health.at(index).dataset);
+                          : DatasetRank::of(p.health.at(index).offset, p.health.announced(index).dataset);
   };
   // Ties go by ID, so that all nodes advise the same replica. This is a selection sort, because the order is
   // not transitive if only some replicas report their versions.
@@ -132,7 +131,7 @@ Findings collect(std::span<const Examination> examinations, const Patient& patie
 std::vector<NodeIndex> find_primaries_with_functions(const Topology& topology, const HealthTable& health) {
   std::vector<NodeIndex> found;
   topology.for_each_node([&](NodeIndex index, const Node& node) {
-    if (index != kSelf && node.is_voter() && node.address.is_known() && health.at(index).has_functions)
+    if (index != kSelf && node.is_voter() && node.address.is_known() && health.announced(index).has_functions)
       found.push_back(index);
   });
   std::stable_partition(found.begin(), found.end(),

@@ -22,7 +22,7 @@ class FailureDomains {
     p.topology.for_each_node([&](NodeIndex index, const Node& node) {
       // A node that has not been heard since this one started may have named its host, as this one has.
       const bool is_unknown = index != kSelf && !p.settings.host_name.empty() &&
-                              p.health.at(index).host.empty() &&
+                              p.health.announced(index).host.empty() &&
                               (node.is_flagged() || p.health.at(index).hearsay);
       if (is_settled(node) && !of(index).empty() && !is_unknown) all_.insert(of(index));
     });

@@ -56,12 +56,12 @@ std::optional<Diagnosis> examine_unreachable(const Patient& patient) {
   std::set<std::string_view> zones;
   for (const NodeIndex index : silent) {
     hosts.insert(names.of(index));
-    if (const std::string& zone = patient.health.at(index).zone; !zone.empty()) zones.insert(zone);
+    if (const std::string& zone = patient.health.announced(index).zone; !zone.empty()) zones.insert(zone);
   }
   for (const NodeIndex index : all) {
     if (std::ranges::find(silent, index) != silent.end()) continue;
     hosts.erase(names.of(index));
-    zones.erase(patient.health.at(index).zone);
+    zones.erase(patient.health.announced(index).zone);
   }
   const std::string nodes = list_nodes(patient, silent);
   const std::string_view them = silent.size() == 1 ? "it" : "them";

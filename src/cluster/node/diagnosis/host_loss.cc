@@ -126,7 +126,7 @@ LossPrediction predict_for_running(const KnownState& known, const ShardRecords& 
       remaining.is_on_lost_host[index.value] = is_lost;
       remaining.is_up[index.value] = !is_lost;
       remaining.voters += !is_lost && topology.node(index).is_voter() ? 1 : 0;
-      if (is_lost && known.tables.health.at(index).fitness.would_not_restart)
+      if (is_lost && known.tables.health.announced(index).fitness.would_not_restart)
         consider({HostLoss::kNoRestart, name_node(topology.node(index))});
     }
     for (const ShardNodes& shard : shards) consider(predict_for_shard(known, remaining, shard));
@@ -146,7 +146,7 @@ LossPrediction predict_loss(const Knowledge& facts, const PeerTables& tables, co
   topology.for_each_node([&](NodeIndex index, const Node& node) {
     if (node.in_handshake()) return;
     const NodeHealth& heard = known.tables.health.at(index);
-    if (node.is_voter() && !heard.outage.empty()) is_serving = false;
+    if (node.is_voter() && !known.tables.health.announced(index).outage.empty()) is_serving = false;
     const bool is_up =
         !known.conditions.is_unreachable(node.id) && !known.tables.links[index.value].out_failing_since;
     if (is_up) running.push_back(index);

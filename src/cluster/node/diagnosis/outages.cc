@@ -32,8 +32,7 @@ std::string encode_outage(const Diagnosis& cause) {
 // Another node wrote the text, so it must not send control characters to the operator's terminal.
 std::string quote_outage_line(std::string_view line) {
   std::string text(line);
-  std::ranges::replace_if(
-      text, [](char c) { return c < ' ' || c > '~'; }, '?');
+  std::ranges::replace_if(text, [](char c) { return c < ' ' || c > '~'; }, '?');
   return fmt::format("\"{}\"", text);
 }
 
@@ -75,7 +74,7 @@ std::string Outages::find_own_cause(const Examine& examine, MonoTime now) const 
 }
 
 void Outages::set_own_fault(const Diagnosis* fault) {
-  std::string& own = health(kSelf).fault;
+  std::string& own = own_announcement().fault;
   if (fault != nullptr ? !own.starts_with(fault->name()) : !own.empty()) {
     unaware_.clear();
     each_other([&](NodeIndex index) { unaware_.push_back(topology_.node(index).id); });
@@ -86,7 +85,7 @@ void Outages::set_own_fault(const Diagnosis* fault) {
 std::vector<Diagnosis> Outages::quote_faults() const {
   std::vector<Diagnosis> found;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    const std::string_view report = health_.at(index).fault;
+    const std::string_view report = announced(index).fault;
     const std::size_t line_end = report.find('\n');
     if (index == kSelf || line_end == std::string_view::npos || node.is_flagged() ||
         !links(index).can_send() || found.size() == doctor::kNamed)
@@ -127,7 +126,7 @@ void Outages::check_owners(Now now) {
     if (!has_quorum) streaks_[node.id].without_quorum = before[node.id].without_quorum + 1;
     // In a large cluster, two nodes rarely exchange heartbeats, so the report or the record may be outdated.
     const NodeHealth& heard = health(index);
-    if ((!has_quorum || !heard.outage.empty()) && !heard.ping_pending() &&
+    if ((!has_quorum || !announced(index).outage.empty()) && !heard.ping_pending() &&
         conditions_.is_silent(index, seconds{kChecksBeforeOutage / 2}, now.mono))
       ping(index, now);
   });
@@ -135,22 +134,15 @@ void Outages::check_owners(Now now) {
 
 // Pings all nodes when an outage begins or ends. They learn a changed text from later heartbeats.
 void Outages::publish(const std::string& report, Now now) {
-  const bool was_reported = !health(kSelf).outage.empty();
-  health(kSelf).outage = report;
+  const bool was_reported = !announced(kSelf).outage.empty();
+  own_announcement().outage = report;
   if (was_reported == report.empty()) each_other([&](NodeIndex index) { ping(index, now); });
 }
 
 void Outages::ping(NodeIndex index, Now now) {
-  if (index != kSelf && health(index).marks_packets && links(index).can_send() &&
+  if (index != kSelf && announced(index).is_skein() && links(index).can_send() &&
       !topology_.node(index).in_handshake())
     uses_.heartbeats.send_gossip(MessageType::kPing, index, {}, now);
-}
-
-// A broadcast PONG has neither the placement nor the outage, and so does not show that an outage has ended.
-void Outages::on_heartbeat(const Arrival& arrival) {
-  if (!arrival.packet.placement && arrival.packet.marked) return;
-  health(arrival.sender).fault = arrival.packet.fault;
-  health(arrival.sender).outage = arrival.packet.outage;
 }
 
 ShardOutages Outages::shards(MonoTime now) const {
@@ -159,7 +151,7 @@ ShardOutages Outages::shards(MonoTime now) const {
     if (!node.is_voter()) return;
     const auto entry = streaks_.find(node.id);
     const Streaks streaks = entry == streaks_.end() ? Streaks{} : entry->second;
-    if (!health_.at(index).outage.empty() ||
+    if (!announced(index).outage.empty() ||
         (streaks.absent >= kChecksBeforeOutage &&
          conditions_.is_absent(index, uses_.quorum.reaches_quorum(), now)))
       found.down.push_back(node.id);
@@ -190,12 +182,12 @@ Diagnosis Outages::describe_down(NodeIndex owner, MonoTime now) const {
     if (!shard.is_none() && health_.at(index).last_shard == shard) found.nodes.push_back(node.id);
   });
   const auto reporter = std::ranges::find_if(nodes, [&](NodeIndex node) {
-    return !health_.at(node).outage.empty() &&
+    return !announced(node).outage.empty() &&
            !conditions_.is_absent(node, uses_.quorum.reaches_quorum(), now);
   });
   if (reporter == nodes.end()) return found;
   const std::string name = name_node(topology_.node(*reporter));
-  const std::string_view report = health_.at(*reporter).outage;
+  const std::string_view report = announced(*reporter).outage;
   const std::size_t line_end = report.find('\n');
   found.text += fmt::format(". {} reports {}", name, quote_outage_line(report.substr(0, line_end)));
   if (line_end != std::string_view::npos)

@@ -35,7 +35,6 @@ class Outages final : public Part {
   Outages(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void on_tick(const Examine& examine, Now now);
-  void on_heartbeat(const Arrival& arrival);
   void set_own_fault(const Diagnosis* fault);
 
   // A problem is included once it has lasted longer than a routine failover, and only until it ends.

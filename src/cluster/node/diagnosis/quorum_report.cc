@@ -77,26 +77,26 @@ void SyncReport::check_quorum_setting(Findings& found) const {
            ? (wants_nodes
                   ? "A shard switches by itself once all shards are synchronous and its primary serves. Start the nodes that are down"
                   : "A shard switches by itself once its primary serves and has heard the value from every node. Until all have switched, every shard stays synchronous. Start the nodes that are down, and check the links between all nodes")
-           : "Give every node the same value with CONFIG SET cluster-quorum and CONFIG REWRITE. Upgrade older nodes first, and start those that are down, or CLUSTER FORGET those whose data is lost for good",
+           : "Give every node the same value with CONFIG SET cluster-quorum and CONFIG REWRITE. Replace Redis and Valkey nodes with Skein first, and start the nodes that are down, or CLUSTER FORGET those whose data is lost for good",
        {},
        wants_nodes ? Severity::kWarning : Severity::kNotice});
 }
 
-void SyncReport::check_older_nodes(Findings& found, MonoTime now) const {
+void SyncReport::check_unsupported_nodes(Findings& found, MonoTime now) const {
   if (uses_.quorum.record() == nullptr) return;
-  std::vector<NodeId> older;
+  std::vector<NodeId> unsupported;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    if (health_.at(index).lacks_node_quorum) older.push_back(node.id);
+    if (announced(index).is_redis_or_valkey()) unsupported.push_back(node.id);
   });
   const std::string_view refused = uses_.quorum.refused_peer(now);
-  if (older.empty() && refused.empty()) return;
+  if (unsupported.empty() && refused.empty()) return;
   found.push_back(
       {FindingId::kQuorumUnsupported,
        refused.empty()
-           ? "These nodes cannot vote, because they are Redis or a Skein release without cluster-quorum nodes: " +
-                 names(older)
+           ? "These nodes cannot vote, because they are Redis, Valkey or Skein before 0.4.0: " +
+                 names(unsupported)
            : fmt::format(
-                 "The node at {} was not allowed to join, because it is Redis or a Skein release without cluster-quorum nodes",
+                 "The node at {} was not allowed to join, because it is Redis, Valkey or Skein before 0.4.0",
                  refused),
        "Run this release of Skein there, or first set cluster-quorum primaries on every node"});
 }

@@ -79,7 +79,7 @@ std::string_view SyncReport::state_of(const NodeId& replica) const {
   if (const insync::Member* member = records.record()->find(replica))
     return problem_name(uses_.in_sync.problem_of(*member));
   if (conditions_.is_unreachable(replica)) return "down";
-  if (uses_.reports.peer(replica).is_unsupported) return "unsupported";
+  if (announced(topology_.find(replica)).is_redis_or_valkey()) return "unsupported";
   if (replica == self().id && data_.has_diverged) return "diverged";
   if (uses_.reports.sickness_of(replica) == insync::Sickness::kSlow) return "slow";
   if (!records.leads()) return "out-of-sync";
@@ -104,7 +104,8 @@ std::vector<NodeId> SyncReport::find_unready_nodes() const {
     const PeerReports::Peer& peer = uses_.reports.peer(node.id);
     const bool is_off =
         index == kSelf ? !settings_.sync_replication : peer.status && !peer.status->is_enabled;
-    if (!node.has_failed() && ((is_off && uses_.quorum.record() == nullptr) || peer.is_unsupported))
+    if (!node.has_failed() &&
+        ((is_off && uses_.quorum.record() == nullptr) || announced(index).is_redis_or_valkey()))
       unready.push_back(node.id);
   });
   return unready;
@@ -150,12 +151,11 @@ std::vector<Diagnosis> SyncReport::findings(MonoTime now) const {
   check_read_lease(found);
   check_replicas(found);
   check_activation(found);
-  check_lease_support(found);
   check_seal(found);
   check_dependents(found);
   check_acceptor_count(found);
   check_quorum_setting(found);
-  check_older_nodes(found, now);
+  check_unsupported_nodes(found, now);
   return found;
 }
 
@@ -309,18 +309,6 @@ void SyncReport::check_read_lease(Findings& found) const {
            describe_majority())});
 }
 
-void SyncReport::check_lease_support(Findings& found) const {
-  if (!uses_.records.leads()) return;
-  const std::vector<NodeId> older = uses_.reports.find_older_nodes(*uses_.records.record());
-  if (older.empty()) return;
-  found.push_back(
-      {FindingId::kSyncLeaseUnsupported,
-       fmt::format(
-           "This primary serves without a read lease, so it can answer with stale data just after it has been replaced. No acknowledged write is at risk. These nodes do not support leases: {}",
-           names(older)),
-       "Upgrade these nodes. The lease then starts by itself"});
-}
-
 // Returns the fix if this primary itself keeps its running replicas from connecting.
 std::optional<std::string> SyncReport::find_link_fault() const {
   if (const insync::Sickness own = uses_.reports.own().sickness; stops_writes(own))
@@ -384,7 +372,7 @@ void SyncReport::check_activation(Findings& found) const {
     found.push_back(
         {FindingId::kSyncNotActive,
          fmt::format(
-             "Synchronous replication {}. These nodes have it off, or are Redis or an older Skein: {}",
+             "Synchronous replication {}. These nodes have it off, or are Redis, Valkey or Skein before 0.4.0: {}",
              holds ? "protects this shard, but not the whole cluster"
                    : "does not protect this shard yet, so a failover can lose acknowledged writes",
              names(unready)),

@@ -58,7 +58,6 @@ class SyncReport final : public Part {
   void check_other_shards(Findings& found) const;
   void check_quorum(Findings& found, MonoTime now) const;
   void check_read_lease(Findings& found) const;
-  void check_lease_support(Findings& found) const;
   [[nodiscard]] std::optional<std::string> find_link_fault() const;
   void check_replicas(Findings& found) const;
   void check_activation(Findings& found) const;
@@ -71,7 +70,7 @@ class SyncReport final : public Part {
   void check_cut_off(Findings& found) const;
   void check_acceptor_count(Findings& found) const;
   void check_quorum_setting(Findings& found) const;
-  void check_older_nodes(Findings& found, MonoTime now) const;
+  void check_unsupported_nodes(Findings& found, MonoTime now) const;
 
   const Uses uses_;
   insync::Record logged_;

@@ -81,8 +81,7 @@ std::string Examination::advise_exchange() const {
       !index.is_none()) {
     const std::string name = name_node(topology_.node(index));
     if (obstacle.state == State::kOff)
-      return fmt::format("set cluster-replica-exchange yes on {} too, which needs Skein 0.2.0 or later",
-                         name);
+      return fmt::format("set cluster-replica-exchange yes on {} too, which needs Skein", name);
     return fmt::format(
         "the exchange of replicas waits for {}, which is {}. If that lasts, run CLUSTER DOCTOR there", name,
         obstacle.state == State::kStopping ? "unreachable or shutting down"

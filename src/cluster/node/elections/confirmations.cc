@@ -28,7 +28,7 @@ bool Confirmations::can_be_confirmed() {
   each_other([&](NodeIndex index) {
     if (!topology_.node(index).is_voter()) return;
     ++others;
-    confirming += health(index).marks_packets ? 1 : 0;
+    confirming += announced(index).is_skein() ? 1 : 0;
     unheard += conditions_.was_heard(index) ? 0 : 1;
   });
   const std::size_t needed = (others + 1) / 2;
@@ -56,7 +56,7 @@ void Confirmations::ask_to_be_confirmed(Now now) {
         now);
   }
   each_other([&](NodeIndex index) {
-    if (!topology_.node(index).is_voter() || !links(index).can_send() || !health(index).marks_packets) return;
+    if (!topology_.node(index).is_voter() || !links(index).can_send() || !announced(index).is_skein()) return;
     if (confirmation_.has_vote_of(index, now.mono)) return;
     send_in_epoch(MessageType::kAuthRequest, index, *confirmation_.round(),
                   now.mono + settings_.node_timeout);

@@ -121,7 +121,8 @@ Election::Situation Elections::election_situation(Now now) {
   if (situation.by_request) return situation;
   rivals_ = rival_replicas(topology_);
   situation.offsets_known = std::ranges::all_of(rivals_, [&](NodeIndex index) {
-    return (health(index).dataset ? health(index).dataset_at : health(index).data_received) >= rivals_asked_;
+    return (announced(index).dataset ? announced(index).dataset_at : health(index).data_received) >=
+           rivals_asked_;
   });
   const Merit own{uses_.datasets.rank_of(kSelf), is_flaw(conditions_.obstacle_of(kSelf))};
   situation.rank = rank_among(rivals_, topology_, own, [&](NodeIndex index) {
@@ -129,7 +130,7 @@ Election::Situation Elections::election_situation(Now now) {
   });
   situation.has_majority = reaches_majority();
   const auto newer = std::ranges::find_if(rivals_, [&](NodeIndex index) {
-    const NodeHealth& heard = health(index);
+    const Announcement& heard = announced(index);
     return heard.dataset && (heard.dataset->is_candidate || !situation.has_majority) &&
            now.mono - heard.dataset_at < 3 * kCandidateReportInterval && links(index).accepts_connections() &&
            has_newer_data(uses_.datasets.rank_of(index), own.data);
@@ -217,7 +218,7 @@ void Elections::send_request(NodeIndex to, MonoTime now) {
 
 std::optional<Epoch> Elections::count_vote(const Arrival& arrival) {
   SKEIN_ASSERT(arrival.sender_is_settled && topology_.node(arrival.sender).is_voter());
-  const bool lasts = !health(arrival.sender).marks_packets;
+  const bool lasts = !announced(arrival.sender).is_skein();
   if (!election_.on_vote(arrival.sender, arrival.packet.current_epoch, arrival.now.mono, lasts))
     return std::nullopt;
   const std::size_t needed = topology_.voter_count() / 2 + 1;

@@ -64,7 +64,7 @@ void UrgentGossip::send_pfails(Now now) {
   }
   const bool first = repeat_ticks_ == kTicksOfNews;
   for (const NodeIndex voter : voters) {
-    const bool is_skein = health(voter).marks_packets;
+    const bool is_skein = announced(voter).is_skein();
     if (!first && is_skein && repeat_ticks_ % kSkeinEvery != 0) continue;
     uses_.heartbeats.send_gossip(is_skein ? MessageType::kPong : MessageType::kPing, voter, suspects, now);
   }

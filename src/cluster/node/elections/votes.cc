@@ -69,7 +69,7 @@ void Votes::tell_of_missing_slots(const Arrival& arrival) {
 // config epoch. The UPDATE says whether this node knows that the owner was elected. It is sent even if the
 // winner is unknown here, because a primary can still recognize its own former replica.
 void Votes::report_tied_owners(const VoteRequest& ask, NodeIndex primary, MonoTime now) {
-  if (!settings_.mark_packets || !health(ask.candidate).marks_packets) return;
+  if (!settings_.mark_packets || !announced(ask.candidate).is_skein()) return;
   const NodeIndex winner = find_tie_winner(ask, primary, voter_, topology_);
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (index == primary || !node.is_voter() || node.config_epoch != ask.config_epoch) return;

@@ -339,7 +339,7 @@ bool Claims::follow_winner(NodeIndex winner, bool took_ours_alone, MonoTime now)
 // would take the epoch in a replica's header for the old owner's.
 void Claims::announce_winner(NodeIndex winner, MonoTime now) {
   each_other([&](NodeIndex index) {
-    const bool among_skeins = health(winner).marks_packets && health(index).marks_packets;
+    const bool among_skeins = announced(winner).is_skein() && announced(index).is_skein();
     if (index != winner && !among_skeins && !topology_.node(index).in_handshake())
       uses_.heartbeats.send_update(index, winner, now);
   });

@@ -30,8 +30,8 @@ constexpr milliseconds kLongestCatchUp{30'000};
 }  // namespace
 
 void Failback::apply_location() {
-  health(kSelf).zone = settings_.availability_zone.substr(0, Placement::kMaxZone);
-  health(kSelf).host = settings_.host_name.substr(0, Placement::kMaxHost);
+  own_announcement().zone = settings_.availability_zone.substr(0, Placement::kMaxZone);
+  own_announcement().host = settings_.host_name.substr(0, Placement::kMaxHost);
 }
 
 void Failback::restore(const SavedState& saved) {
@@ -63,7 +63,7 @@ void Failback::remember_handover(MonoTime now) {
   const NodeId& successor = uses_.mf_state.successor();
   if (successor.is_none()) return;
   const NodeIndex index = topology_.find(successor);
-  if (index.is_none() || !health(index).marks_packets) return;
+  if (index.is_none() || !announced(index).is_skein()) return;
   handed_over_to_ = successor;
   was_replaced_ = false;
   handed_over_at_ = followed_at_ = now;
@@ -147,7 +147,7 @@ std::optional<NodeId> Failback::choose_replica(FailbackMode widest) const {
     ++by_host[hosts.of(index)];
   });
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    const FailbackMode mode = health_.at(index).failback;
+    const FailbackMode mode = announced(index).failback;
     if (mode == FailbackMode::kNo || mode > widest || conditions_.is_gone(index) || hosts.of(index).empty())
       return;
     if (node.primary.is_none() || !topology_.node(node.primary).is_voter()) return;
@@ -188,7 +188,7 @@ Failback::State Failback::advance(Now now) {
   const auto chosen = restarted ? restarted : choose_replica(FailbackMode::kYes);
   if (chosen != self().id) {
     chosen_since_ = now.mono;
-    const bool has_announced = health(kSelf).failback != FailbackMode::kNo;
+    const bool has_announced = announced(kSelf).failback != FailbackMode::kNo;
     return chosen || !has_announced ? State::kWaiting : State::kBalanced;
   }
   const MonoTime due = std::max(chosen_since_ + kStableAfterRestart,
@@ -227,9 +227,9 @@ Failback::State Failback::back_off(std::string_view reason, Now now) {
 void Failback::announce(Now now) {
   const bool is_ready = state_ != State::kSyncing && state_ != State::kBackoff;
   const FailbackMode mode = is_ready ? applicable_mode() : FailbackMode::kNo;
-  if (std::exchange(health(kSelf).failback, mode) == mode) return;
+  if (std::exchange(own_announcement().failback, mode) == mode) return;
   each_other([&](NodeIndex index) {
-    if (topology_.node(index).is_replica() && health(index).marks_packets && links(index).can_send())
+    if (topology_.node(index).is_replica() && announced(index).is_skein() && links(index).can_send())
       uses_.heartbeats.send_gossip(MessageType::kPing, index, {}, now);
   });
 }

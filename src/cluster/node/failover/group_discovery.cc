@@ -69,7 +69,7 @@ NodeIndex GroupDiscovery::choose_replica() const {
     const NodeIndex index = topology_.find(candidate.node);
     const Node& node = topology_.node(index);
     const bool is_usable =
-        index == kSelf ? !data_.disk_fails : links(index).can_send() && !health_.at(index).disk_fails;
+        index == kSelf ? !data_.disk_fails : links(index).can_send() && !announced(index).disk_fails;
     if (is_usable && node.primary == group_primary() && !node.flags.has(NodeFlag::kNoFailover)) return index;
   }
   return kNoNode;

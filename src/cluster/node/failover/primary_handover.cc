@@ -114,7 +114,7 @@ void PrimaryHandover::choose_handover_target(Now now) {
       const DatasetRank by_link = uses_.datasets.rank_in_own_stream(known.offset);
       if (!by_link.fallback || !has_newer_data(rank, by_link)) rank = by_link;
     }
-    replicas.push_back({index, conditions_.is_reachable_candidate(index), health(index).marks_packets, rank,
+    replicas.push_back({index, conditions_.is_reachable_candidate(index), announced(index).is_skein(), rank,
                         is_flaw(obstacle) || !uses_.reports.is_healthy(topology_.node(index).id)});
   }
   const auto choice = choose_successor(topology_, replicas);

@@ -142,7 +142,7 @@ void Promotion::drop_keys_of_others(const StreamedMoves& streamed, bool holds_da
     // Also delete the keys of slots that have left this shard, but only if the old primary ran Skein. Another
     // server could have been importing such a slot again without telling this replica.
     const NodeIndex former = topology_.find(shared_.replaced->id);
-    const SlotBitmap departed = health(former).marks_packets ? uses_.owners.departed_slots() : SlotBitmap{};
+    const SlotBitmap departed = announced(former).is_skein() ? uses_.owners.departed_slots() : SlotBitmap{};
     (streamed.spare() | departed).for_each([&](Slot slot) {
       if (!is_given_up(slot)) drop_unless_ours(slot);
     });

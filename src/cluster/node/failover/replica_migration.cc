@@ -19,7 +19,7 @@ void ReplicaMigration::follow_orphan(Now now) {
                                      shared_.state == ClusterState::kOk, now.mono);
   if (choice.verdict != OrphanVerdict::kFollow) return;
   // The exchange of replicas refills this primary, once the replica that has left it is in sync elsewhere.
-  if (settings_.replica_exchange && health(choice.orphan).exchange.has_lent) return;
+  if (settings_.replica_exchange && announced(choice.orphan).exchange.has_lent) return;
   // A member of the in-sync set stays if too few others are in sync, or if it has been chosen as the next
   // primary.
   if (uses_.records.is_member() &&

@@ -6,7 +6,7 @@
 
 namespace skein::member {
 
-// This primary sends its role check only to Skein nodes (`marks_packets`), because other servers do not
+// This primary sends its role check only to Skein nodes, because other servers do not
 // understand it.
 bool RoleChecker::check_role(Now now) {
   // A replica that still follows this node's predecessor can be elected too, but the check would not ask it.
@@ -28,7 +28,7 @@ bool RoleChecker::check_role(Now now) {
     return true;
   }
   for (const NodeIndex index : check_.nodes_to_ask(topology_, now.mono)) {
-    if (!links(index).can_send() || !health(index).marks_packets) continue;
+    if (!links(index).can_send() || !announced(index).is_skein()) continue;
     check_.on_asked(index, now.mono);
     uses_.heartbeats.send_heartbeat(MessageType::kPing, links(index).sending(), index, {}, {}, now,
                                     {.question = check_.question(topology_)});

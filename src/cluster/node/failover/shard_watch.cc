@@ -35,9 +35,9 @@ ShardPeers ShardWatch::peers() const {
       ++found.count;
       if (is_absent(index)) ++found.absent;
     }
-    if (!health_.at(index).marks_packets || conditions_.is_unreachable(node.id)) return;
+    if (!announced(index).is_skein() || conditions_.is_unreachable(node.id)) return;
     if (node.id < self().id) ++found.rank;
-    if (health_.at(index).rewrites_aof) found.is_any_rewriting = true;
+    if (announced(index).rewrites_aof) found.is_any_rewriting = true;
   });
   return found;
 }
@@ -55,28 +55,26 @@ void ShardWatch::set_replica_obstacles(std::span<const std::pair<NodeId, Obstacl
   });
 }
 
-// A broadcast has neither the placement nor the fitness, and withdraws nothing.
 void ShardWatch::on_heartbeat(const Arrival& arrival) {
   const Packet& packet = arrival.packet;
-  if (!packet.placement && packet.marked) return;
+  if (!packet.describes_state()) return;
   const FitnessReport report = packet.fitness.value_or(FitnessReport{});
   NodeHealth& sender = health(arrival.sender);
-  sender.fitness = report.sender;
   sender.checked =
       packet.fitness ? std::optional(sender.checked.value_or(Obstacle::kNotInSync)) : std::nullopt;
   if (self().primary != arrival.sender) return;
-  const Fitness own = health(kSelf).fitness;
+  const Fitness own = announced(kSelf).fitness;
   set_own_fitness({update_obstacle(own.obstacle, report.receiver), own.would_not_restart});
 }
 
 void ShardWatch::set_own_fitness(const Fitness& fitness) {
-  const Fitness before = std::exchange(health(kSelf).fitness, fitness);
+  const Fitness before = std::exchange(own_announcement().fitness, fitness);
   // The other nodes do not tell an unchecked replica from a fit one.
-  const auto announced = [](Fitness one) {
+  const auto as_seen = [](Fitness one) {
     if (one.obstacle == Obstacle::kUnchecked) one.obstacle = Obstacle::kNone;
     return one;
   };
-  if (announced(before) == announced(fitness) || !settings_.checks_replicas) return;
+  if (as_seen(before) == as_seen(fitness) || !settings_.checks_replicas) return;
   unaware_.clear();
   each_other([&](NodeIndex index) {
     unaware_.insert(is_peer(index) ? unaware_.begin() : unaware_.end(), topology_.node(index).id);
@@ -85,7 +83,7 @@ void ShardWatch::set_own_fitness(const Fitness& fitness) {
 
 void ShardWatch::on_tick(Now now) {
   set_own_fitness(
-      {self().is_replica() ? health(kSelf).fitness.obstacle : Obstacle::kNone, data_.would_not_restart});
+      {self().is_replica() ? announced(kSelf).fitness.obstacle : Obstacle::kNone, data_.would_not_restart});
   for (int sent = 0; sent < kFitnessPingsPerTick && !unaware_.empty(); ++sent) {
     const NodeIndex index = topology_.find(unaware_.front());
     unaware_.pop_front();
@@ -94,7 +92,7 @@ void ShardWatch::on_tick(Now now) {
   }
   if (std::exchange(was_rewriting_, data_.rewrites_aof) == data_.rewrites_aof) return;
   each_other([&](NodeIndex index) {
-    if (is_peer(index) && health(index).marks_packets && links(index).can_send())
+    if (is_peer(index) && announced(index).is_skein() && links(index).can_send())
       uses_.heartbeats.ping(index, now);
   });
 }

@@ -64,7 +64,7 @@ void SyncSource::refresh_replication() {
   const ShardRecords& records = uses_.records;
   if (!replicating_ && records.leads() &&
       (records.follows_own_shard() ||
-       (!records.is_supported(primary.id) && !uses_.reports.peer(primary.id).is_unsupported)))
+       (!records.is_supported(primary.id) && !announced(source).is_redis_or_valkey())))
     return;
   // If the primary's address is unknown, replication starts once it is learned.
   if (primary.flags.has(NodeFlag::kNoAddress) || primary.address.ip.empty()) return;
@@ -114,11 +114,10 @@ void SyncSource::replace_silent_link(MonoTime now) {
   // After a stall of this node, the primary needs a moment to withdraw its report.
   constexpr int kTicksToWithdraw = 5;
   const NodeIndex primary = self().primary;
-  const insync::LinkReport* report =
-      primary.is_none() ? nullptr : uses_.reports.links_of(topology_.node(primary).id);
-  const bool is_silent = report != nullptr && report->misses_acks && uses_.records.is_synchronous() &&
-                         health(primary).data_received > link_replaced_at_ && !source_is_pending_ &&
-                         data_.primary_link_up && data_.primary_silence > kLinkSilence;
+  const bool is_silent =
+      !primary.is_none() && uses_.reports.links_of(topology_.node(primary).id).misses_acks &&
+      uses_.records.is_synchronous() && health(primary).data_received > link_replaced_at_ &&
+      !source_is_pending_ && data_.primary_link_up && data_.primary_silence > kLinkSilence;
   silent_ticks_ = is_silent ? silent_ticks_ + 1 : 0;
   if (silent_ticks_ < kTicksToWithdraw) return;
   link_replaced_at_ = now;

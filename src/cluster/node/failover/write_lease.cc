@@ -25,7 +25,7 @@ void WriteLease::note_answer(const Arrival& arrival) {
 void WriteLease::expect_election(Now now) {
   bool has_redis_voter = false;
   each_other([&](NodeIndex index) {
-    has_redis_voter = has_redis_voter || (topology_.node(index).is_voter() && !health(index).marks_packets);
+    has_redis_voter = has_redis_voter || (topology_.node(index).is_voter() && !announced(index).is_skein());
   });
   if (has_redis_voter && !topology_.replicas_of(kSelf).empty()) lease_.on_called_failed(now.mono);
 }

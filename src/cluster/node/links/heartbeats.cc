@@ -41,7 +41,7 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to, Now
     gossip.push_back(gossip_about(to, now));
 
   // Redis 7.0 is not sent the forgotten-nodes extension, because it would log a warning for each packet.
-  const bool understands = !to.is_none() && (health(to).marks_packets || !health(to).shard.is_none());
+  const bool understands = !to.is_none() && (announced(to).is_skein() || !announced(to).shard.is_none());
   send_heartbeat(type, link, to, gossip,
                  understands ? uses_.bans.to_tell(now.mono) : std::vector<ForgottenNode>{}, now, extras);
 }
@@ -69,8 +69,9 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
   const bool at_once =
       shows_slots && uses_.open_slots.shows_saved_claims() && !header.paused && uses_.records.is_saved();
   const std::optional<Placement> placement = placement_for(to);
-  const std::string sync =
-      placement || extras.answers_sync ? uses_.sync_messages.message_for(to, now.mono) : std::string{};
+  const std::string sync = placement || (extras.answers_sync && settings_.mark_packets)
+                               ? uses_.sync_messages.message_for(to, now.mono)
+                               : std::string{};
   if (sync.empty() && type != MessageType::kPong && !to.is_none())
     uses_.sync_messages.on_ping_without_message(to);
   const std::string migration = placement && !at_once ? uses_.marks.message_for(to, now.mono) : std::string{};
@@ -101,8 +102,8 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
        .dissolved_by = shared_.group.dissolved_by,
        .placement = placement,
        .valkey_zone = valkey_zone_for(to),
-       .outage = placement ? health(kSelf).outage : std::string_view{},
-       .fault = placement ? health(kSelf).fault : std::string_view{},
+       .outage = placement ? announced(kSelf).outage : std::string_view{},
+       .fault = placement ? announced(kSelf).fault : std::string_view{},
        .sync = sync,
        .sync_has_claims = sync.starts_with(insync::kClaimsPrefix),
        .migration = migration,
@@ -110,7 +111,7 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
        .fingerprint = placement || settings_.shares_settings ? shared_.fingerprint : std::string_view{},
        .dataset = placement ? uses_.datasets.report_for(to, now.mono) : std::nullopt,
        .fitness = placement && settings_.checks_replicas
-                      ? std::optional(FitnessReport{health(kSelf).fitness,
+                      ? std::optional(FitnessReport{announced(kSelf).fitness,
                                                     health(to).checked.value_or(Obstacle::kNotInSync)})
                       : std::nullopt},
       settings_.mark_packets);
@@ -122,12 +123,12 @@ void Heartbeats::send_heartbeat(MessageType type, LinkId link, NodeIndex to,
 // Redis logs a warning for this extension. After a reconnect the member may be a Redis that has replaced
 // Skein, so a marked packet must have come on one of the current links.
 std::optional<Placement> Heartbeats::placement_for(NodeIndex to) const {
-  if (to.is_none() || !settings_.mark_packets || !health_.at(to).marks_packets) return std::nullopt;
+  if (to.is_none() || !settings_.mark_packets || !announced(to).is_skein()) return std::nullopt;
   const NodeLinks& link = links(to);
   const bool is_skein =
       (!link.in.is_none() && link.in == link.marked_in) || (link.out_is_up && link.out == link.marked_out);
   if (!is_skein) return std::nullopt;
-  const NodeHealth& own = health_.at(kSelf);
+  const Announcement& own = announced(kSelf);
   return Placement{own.failback, own.zone, own.host, own.exchange, own.released_replica};
 }
 
@@ -136,7 +137,7 @@ std::optional<Placement> Heartbeats::placement_for(NodeIndex to) const {
 // need none from a replica.
 NodeId Heartbeats::shard_id_for(NodeIndex to) const {
   if (placement_for(to)) return own_shard_id();
-  if (to.is_none() || health_.at(to).shard.is_none() || health_.at(to).marks_packets || !self().is_primary())
+  if (to.is_none() || announced(to).shard.is_none() || announced(to).is_skein() || !self().is_primary())
     return {};
   return own_shard_id();
 }
@@ -144,14 +145,14 @@ NodeId Heartbeats::shard_id_for(NodeIndex to) const {
 // Redis 7.2 and later know only the name. Redis 8 uses the extension number of the IPv4 address for a secret.
 PublicIdentity Heartbeats::identity_for(NodeIndex to) const {
   if (to.is_none()) return {};
-  if (placement_for(to) || health_.at(to).is_valkey) return self().identity;
-  return {.name = health_.at(to).shard.is_none() || health_.at(to).marks_packets ? "" : self().identity.name};
+  if (placement_for(to) || announced(to).is_valkey()) return self().identity;
+  return {.name = announced(to).shard.is_none() || announced(to).is_skein() ? "" : self().identity.name};
 }
 
 // Older versions of Valkey log each unknown extension, so only a node that has sent its own zone gets ours.
 std::string_view Heartbeats::valkey_zone_for(NodeIndex to) const {
-  if (to.is_none() || !health_.at(to).is_valkey || health_.at(to).zone.empty()) return {};
-  return health_.at(kSelf).zone;
+  if (to.is_none() || !announced(to).is_valkey() || announced(to).zone.empty()) return {};
+  return announced(kSelf).zone;
 }
 
 // While the restart guard keeps this node silent, pings on outbound links are sent under a random node ID,
@@ -211,8 +212,6 @@ PacketHeader Heartbeats::own_header(MessageType type) {
   header.flags = node.flags;
   header.state_ok = shared_.state == ClusterState::kOk;
   header.has_functions = data_.has_functions;
-  header.migrates_slots = true;
-  header.reads_batches = true;
   header.is_witness = settings_.is_witness;
   header.quorum = settings_.quorum;
   header.hears_key_events = hears_key_events_;
@@ -285,9 +284,9 @@ void Heartbeats::broadcast_pong(Now now) {
                        settings_.mark_packets));
   each_other([&](NodeIndex index) {
     if (!links(index).can_send() || topology_.node(index).in_handshake()) return;
-    const bool knows_less = !open_slots.empty() && !health(index).marks_packets;
+    const bool knows_less = !open_slots.empty() && !announced(index).is_skein();
     // Redis and Valkey forget the name, client address and zone of a node whose heartbeat lacks them.
-    const bool needs_identity = !health(index).marks_packets &&
+    const bool needs_identity = !announced(index).is_skein() &&
                                 (identity_for(index) != PublicIdentity{} || !valkey_zone_for(index).empty());
     if (knows_less || needs_identity || links(index).sends_inbound() ||
         uses_.open_slots.shows_open_slots_to(index))

@@ -28,7 +28,7 @@ MessageType type_for(Audience audience) {
 
 bool PubSubRelay::is_for(NodeIndex index, Audience audience) const {
   const Node& node = topology_.node(index);
-  if (audience == Audience::kKeyEventSubscribers) return health_.at(index).hears_key_events;
+  if (audience == Audience::kKeyEventSubscribers) return announced(index).hears_key_events;
   if (audience == Audience::kEverybody) return true;
   const NodeIndex primary = self().is_replica() ? self().primary : kSelf;
   return node.is_replica() ? node.primary == primary : index == primary;
@@ -80,7 +80,7 @@ void PubSubRelay::publish(const PublishBody& message, Audience audience) {
   batch_.add(type_for(audience), message);
 }
 
-// Redis, Valkey and older Skein nodes get one PUBLISH packet for each message, and so does a node that has no
+// Redis and Valkey nodes get one PUBLISH packet for each message, and so does a node that has no
 // link, because it may return as one of those.
 void PubSubRelay::send_batch() {
   const MessageType type = type_for(batch_audience_);
@@ -93,7 +93,7 @@ void PubSubRelay::send_batch() {
     // If messages are already queued for the node, queue these too to preserve their order.
     const bool send_now = conditions_.can_receive(index) && (queues_.empty() || queue_for(index) == nullptr);
     const NodeLinks& link = links(index);
-    if (send_now && link.batch_out == link.out)
+    if (send_now && settings_.mark_packets && link.marked_out == link.out)
       return uses_.heartbeats.send_at_once(link.out, type, batch, count);
     if (!send_now && !should_queue(index)) return;
     if (packets.empty()) packets = split(*batch);
@@ -166,13 +166,10 @@ void PubSubRelay::on_message(const Arrival& arrival) {
 }
 
 bool PubSubRelay::primary_tells_key_events() const {
-  return !self().primary.is_none() && health_.at(self().primary).marks_packets;
+  return !self().primary.is_none() && announced(self().primary).is_skein();
 }
 
 void PubSubRelay::on_heartbeat(const Arrival& arrival) {
-  if (arrival.link_node == arrival.sender && arrival.packet.reads_batches && settings_.mark_packets)
-    links(arrival.sender).batch_out = arrival.origin.link;
-  health(arrival.sender).hears_key_events = arrival.packet.hears_key_events;
   has_key_event_subscribers_ = has_key_event_subscribers_ || arrival.packet.hears_key_events;
 }
 
@@ -186,7 +183,7 @@ void PubSubRelay::on_tick(Now now) {
   if (!has_key_event_subscribers_) return;
   has_key_event_subscribers_ = false;
   each_other([&](NodeIndex index) {
-    has_key_event_subscribers_ = has_key_event_subscribers_ || health(index).hears_key_events;
+    has_key_event_subscribers_ = has_key_event_subscribers_ || announced(index).hears_key_events;
   });
 }
 

@@ -95,8 +95,6 @@ bool Discovery::finish_handshake(Arrival& arrival) {
   // An explicit MEET lifts the ban from an earlier CLUSTER FORGET.
   uses_.bans.erase(arrival.packet.sender);
   health(met).data_received = arrival.now.mono;
-  health(met).marks_packets = arrival.packet.marked;
-  if (arrival.packet.marked) links(met).marked_out = arrival.origin.link;
   uses_.bus_links.trust_inbound(met);
   log(EventLevel::kDebug, fmt::format("Handshake with node {} completed.", arrival.packet.sender.view()));
   introduce_members_to(met, arrival.now);
@@ -116,9 +114,9 @@ void Discovery::expire_handshake(NodeIndex index, MonoTime now) {
 void Discovery::repeat_meet(NodeIndex index, Now now) {
   NodeLinks& link = links(index);
   const NodeHealth& heard = health(index);
-  const bool knows_this_node = link.in_created != MonoTime{} || !heard.shard.is_none();
+  const bool knows_this_node = link.in_created != MonoTime{} || !announced(index).shard.is_none();
   const auto periods = (now.mono - heard.added) / std::max(settings_.node_timeout, kMinHandshake);
-  if (knows_this_node || !heard.marks_packets || periods >= kMaxMeets) {
+  if (knows_this_node || !announced(index).is_skein() || periods >= kMaxMeets) {
     link.meets_sent = 0;
   } else if (periods >= link.meets_sent && link.out_is_up) {
     ++link.meets_sent;

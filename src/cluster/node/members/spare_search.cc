@@ -43,7 +43,7 @@ NodeIndex SpareSearch::choose_node_to_ask(MonoTime now) const {
   NodeIndex chosen = kNoNode;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (index == kSelf || !conditions_.is_prompt(index, kSpareReplyTimeout, now) ||
-        !health_.at(index).marks_packets)
+        !announced(index).is_skein())
       return;
     if (search_ && search_->declined.contains(node.id)) return;
     const bool is_empty_primary = node.is_primary() && node.slot_count == 0 && !node.is_witness;
@@ -75,7 +75,7 @@ bool SpareSearch::expects_replacement(MonoTime now, bool relies_on_rdb) const {
     return conditions_.is_prompt(peer, kSpareReplyTimeout, now) &&
            health_.at(peer).offset != DataStatus::kUnknownOffset;
   };
-  const bool had_replica = !peers.empty() || health_.at(kSelf).exchange.has_lent;
+  const bool had_replica = !peers.empty() || announced(kSelf).exchange.has_lent;
   return had_replica && std::ranges::none_of(peers, has_started) && !is_cluster_stopping(now);
 }
 

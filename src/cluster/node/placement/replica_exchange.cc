@@ -77,7 +77,7 @@ ExchangeStatus::State ReplicaExchange::shard_state() const {
   bool are_in_sync = connected >= replicas.size();
   for (const NodeIndex index : replicas) {
     if (conditions_.obstacle_of(index) >= skein::Obstacle::kForbidden) return State::kExcluded;
-    are_in_sync = are_in_sync && health_.at(index).exchange.state == State::kReady;
+    are_in_sync = are_in_sync && announced(index).exchange.state == State::kReady;
   }
   return are_in_sync ? State::kReady : State::kSyncing;
 }
@@ -92,13 +92,13 @@ void ReplicaExchange::announce(Now now) {
         static_cast<std::uint8_t>(std::clamp<std::size_t>(for_writes, for_backoff, UINT8_MAX));
   }
   // The regular heartbeats suffice if there is nothing to repair, or if the cluster is down.
-  if (std::exchange(health(kSelf).exchange, status) == status ||
+  if (std::exchange(own_announcement().exchange, status) == status ||
       (choice_.verdict == replica_exchange::Verdict::kBalanced && !lent_at_ &&
        !was_just_reassigned(now.mono)) ||
       shared_.state != ClusterState::kOk)
     return;
   each_other([&](NodeIndex index) {
-    if (health(index).marks_packets && links(index).can_send())
+    if (announced(index).is_skein() && links(index).can_send())
       uses_.heartbeats.send_gossip(MessageType::kPing, index, {}, now);
   });
 }
@@ -110,7 +110,7 @@ void ReplicaExchange::watch_cluster(MonoTime now) {
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (node.in_handshake() || health_.at(index).hearsay || conditions_.is_gone(index)) return;
     ++live;
-    State state = node.is_witness ? State::kReady : health_.at(index).exchange.state;
+    State state = node.is_witness ? State::kReady : announced(index).exchange.state;
     if (index != kSelf && (node.is_flagged() || !links(index).accepts_connections()))
       state = State::kStopping;
     if (state < obstacle_.state && state != State::kExcluded) obstacle_ = {state, node.id};
@@ -125,12 +125,12 @@ replica_exchange::Layout ReplicaExchange::read_layout() const {
   const std::vector<Location> locations = HostNames(topology_, health_).locations();
   const auto copy_at = [&](NodeIndex index) {
     return Copy{topology_.node(index).id, locations[index.value],
-                health_.at(index).exchange.state == State::kReady};
+                announced(index).exchange.state == State::kReady};
   };
   const auto replicas_of = topology_.replicas_of_each();
   replica_exchange::Layout layout;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    const ExchangeStatus& status = health_.at(index).exchange;
+    const ExchangeStatus& status = announced(index).exchange;
     if (!node.is_primary() || node.has_failed() || conditions_.is_gone(index) ||
         status.state == State::kExcluded)
       return;
@@ -160,17 +160,17 @@ std::optional<replica_exchange::Move> ReplicaExchange::choose_due_move(MonoTime 
     layout_ = std::move(layout);
     choice_ = replica_exchange::choose_move(layout_);
   }
-  if (!choice_.move || health(kSelf).exchange.state != State::kReady) return std::nullopt;
+  if (!choice_.move || announced(kSelf).exchange.state != State::kReady) return std::nullopt;
   // Rule X5.
   const NodeIndex target = topology_.find(choice_.move->to);
-  const bool is_urgent = health(target).exchange.has_lent && live_replicas(target).empty();
+  const bool is_urgent = announced(target).exchange.has_lent && live_replicas(target).empty();
   const bool is_stable = obstacle_.state == State::kReady && now - stable_since_ >= kStableBeforeExchange;
   return is_urgent || is_stable ? choice_.move : std::nullopt;
 }
 
 void ReplicaExchange::on_tick(Now now) {
   const bool is_check_due = shared_.ticks % kTicksPerExchangeCheck == 0;
-  if (is_check_due || data_.is_stopping) health(kSelf).released_replica = {};
+  if (is_check_due || data_.is_stopping) own_announcement().released_replica = {};
   if (!is_check_due) return;
   review_lending(now.mono);
   // Without these pings, a lent replica would notice a power loss of its former primary too late.
@@ -187,13 +187,6 @@ void ReplicaExchange::on_tick(Now now) {
   if (is_on() && choice_.move && obstacle_.state != State::kReady &&
       shared_.ticks % (4 * kTicksPerExchangeCheck) == 0)
     ping(topology_.find(obstacle_.node), now);
-}
-
-// Only an answer can carry a release, because the age of any other packet is unknown.
-void ReplicaExchange::on_answer(const Arrival& arrival) {
-  const auto& placement = arrival.packet.placement;
-  if (arrival.responder() != kSelf)
-    health(arrival.responder()).released_replica = placement ? placement->released_replica : NodeId{};
 }
 
 void ReplicaExchange::ping(NodeIndex index, Now now) {
@@ -224,14 +217,14 @@ void ReplicaExchange::take_part(const Move& move, Now now) {
   if (!confirm_shard(target, now) || !is_source_up || now.mono - due_since_ < kExchangeMoveDelay) return;
   const bool is_last = !source.is_none() && live_replicas(source).size() == 1;
   if (source == kSelf) {
-    health(kSelf).released_replica = move.node;
+    own_announcement().released_replica = move.node;
     if (is_last) {
       lent_at_ = now.mono;
       set_partner(move.node);
     }
     return announce(now);
   }
-  if (!source.is_none() && health(source).released_replica != self().id) return;
+  if (!source.is_none() && announced(source).released_replica != self().id) return;
   std::string text = fmt::format(
       "Becoming a replica of {} to spread the copies of each shard across hosts (cluster-replica-exchange)",
       name_node(topology_.node(target)));
@@ -326,7 +319,7 @@ std::optional<replica_exchange::Move> ReplicaExchange::review_departure(MonoTime
   departure.has_synced = departure.has_synced || has_copy(now);
   const bool is_stalled =
       now - departure.progress_at > kLongestExchangeStall || now - departure.at > kLongestExchange;
-  const bool is_called_back = !departure.has_synced && health(origin).exchange.state == State::kStopping;
+  const bool is_called_back = !departure.has_synced && announced(origin).exchange.state == State::kStopping;
   if (!is_origin_up || (!is_stalled && !is_called_back)) return std::nullopt;
   return Move{self().id, departure.origin};
 }
@@ -339,19 +332,19 @@ void ReplicaExchange::go_back(NodeIndex origin, bool has_synced, Now now) {
     if (!confirm_shard(primary, now) || now.mono - due_since_ < 2 * kExchangeMoveDelay) return;
     const insync::Record* record = uses_.records.record();
     const auto others = std::ranges::count_if(live_replicas(primary), [&](NodeIndex index) {
-      const NodeHealth& heard = health_.at(index);
-      const bool is_ready = heard.exchange.state == State::kOff || heard.exchange.state >= State::kExcluded;
-      return index != kSelf && is_ready && heard.offset > DataStatus::kUnknownOffset &&
+      const State state = announced(index).exchange.state;
+      const bool is_ready = state == State::kOff || state >= State::kExcluded;
+      return index != kSelf && is_ready && health_.at(index).offset > DataStatus::kUnknownOffset &&
              (record == nullptr || record->find(topology_.node(index).id) != nullptr);
     });
     if (!placement::has_surplus(static_cast<std::size_t>(others) + 1, settings_.min_replicas_for_writes()) ||
-        uses_.records.leads() || uses_.mf_state.has_bid() || !health(primary).released_replica.is_none())
+        uses_.records.leads() || uses_.mf_state.has_bid() || !announced(primary).released_replica.is_none())
       return;
   }
   uses_.decisions.decide(EventLevel::kWarning, "kReplicaExchangeUndone",
                          fmt::format("Becoming a replica of {} again, because it has no replica and {}",
                                      name_node(topology_.node(origin)),
-                                     health(origin).exchange.state == State::kStopping ? "is shutting down"
+                                     announced(origin).exchange.state == State::kStopping ? "is shutting down"
                                      : has_synced ? "no other has moved there"
                                                   : "the sync with the new primary makes no progress"),
                          now);
@@ -362,7 +355,7 @@ void ReplicaExchange::go_back(NodeIndex origin, bool has_synced, Now now) {
 bool ReplicaExchange::has_lender() const {
   bool found = false;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    found = found || (node.is_voter() && health_.at(index).exchange.has_lent && live_replicas(index).empty());
+    found = found || (node.is_voter() && announced(index).exchange.has_lent && live_replicas(index).empty());
   });
   return found;
 }

@@ -41,7 +41,6 @@ class ReplicaExchange final : public Part {
   ReplicaExchange(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
   void on_tick(Now now);
-  void on_answer(const Arrival& arrival);
   // Returns a lent replica to its former primary if either has failed, before a full sync can overwrite what
   // may be the last copy (rule X9). Called after each input.
   void protect_former_shard(Now now);

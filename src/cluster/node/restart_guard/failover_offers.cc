@@ -19,7 +19,7 @@ namespace skein::member {
 
 namespace {
 
-// If a replica has not described its data within this time, it is assumed to run Redis or an older Skein. To
+// If a replica has not described its data within this time, it is assumed to run Redis or Valkey. To
 // promote such a replica, this node sends it CLUSTER FAILOVER over a client connection.
 constexpr milliseconds kReportTimeout{2000};
 // The pause between failover offers is long enough for the replica to recognize the next offer as a new one
@@ -82,7 +82,7 @@ void RestartGuard::offer_failover(const NodeId& winner, Now now) {
   if (!reported && now.mono - rejoined_at_ < kReportTimeout) return;
   const Node& node = topology_.node(index);
   if (node.flags.has(NodeFlag::kNoFailover)) {
-    // Redis and older Skein replicas do not report, and refuse a sync while the link to their primary is
+    // Redis and Valkey replicas do not report, and refuse a sync while the link to their primary is
     // down.
     if (!reported || data_.is_loading) return;
     copies_from_ = winner;

@@ -41,8 +41,8 @@ bool RestartGuard::is_of_other_shard(NodeIndex index) const {
 bool RestartGuard::may_be_predecessor(NodeIndex index) const {
   const Node& node = topology_.node(index);
   // If a primary announces no shard ID, its replicas adopt its node ID.
-  const NodeId& announced = health_.at(index).last_shard;
-  const bool is_of_this_shard = (announced.is_none() ? node.id : announced) == shared_.own_shard_id();
+  const NodeId& shard = health_.at(index).last_shard;
+  const bool is_of_this_shard = (shard.is_none() ? node.id : shard) == shared_.own_shard_id();
   const bool is_new = node.config_epoch == Epoch{} && !node.has_failed() && !is_of_this_shard;
   return index != kSelf && node.is_primary() && node.slot_count == 0 && !is_new &&
          node.config_epoch < self().config_epoch && !is_of_other_shard(index);
@@ -78,7 +78,7 @@ bool RestartGuard::has_left(NodeIndex index) const {
 }
 
 bool RestartGuard::can_report(NodeIndex index) const {
-  return settings_.mark_packets && health_.at(index).marks_packets;
+  return settings_.mark_packets && announced(index).is_skein();
 }
 
 void RestartGuard::ask_replicas(Now now) {
@@ -153,23 +153,20 @@ ShardCopy RestartGuard::copy_of(NodeIndex index, const Peer& peer, const ShardCo
 
   if (peer.held) {
     const HeldData& held = *peer.held;
-    // Older releases send no `last_write`, and the oldest show a load only as incomplete data with an offset.
-    const bool is_older = !held.last_write;
-    const bool is_loading = held.is_loading || (is_older && !held.is_whole && heard.offset != ReplOffset{});
-    copy.state = is_loading ? State::kLoading : State::kLoaded;
+    copy.state = held.is_loading ? State::kLoading : State::kLoaded;
     if (peer.link != links(index).out && peer.link != links(index).in) copy.state = State::kUnreported;
-    copy.has_reported = !is_loading;
+    copy.has_reported = !held.is_loading;
     copy.has_data = held.is_whole && held.keys > 0;
     copy.is_synced = held.is_current;
     copy.is_flawed = is_flaw(conditions_.obstacle_of(index));
-    // Older releases do not count the time.
+    // The replica may have begun to count later than this node.
     const bool has_waited = held.is_overdue || now - begun_at_ > settings_.node_timeout;
-    copy.is_overdue = has_waited && held.is_current && (!heard.dataset || heard.dataset->is_candidate);
+    const auto& dataset = announced(index).dataset;
+    copy.is_overdue = has_waited && held.is_current && (!dataset || dataset->is_candidate);
     copy.is_placed = held.is_placed;
-    if (peer.position && (is_older ? copy.has_data : held.is_whole || copy.state == State::kLoading)) {
-      copy.version = ranked_version(*peer.position, held.last_write.value_or(peer.position->offset));
-      copy.last_write =
-          held.last_write.value_or(held.is_ahead || !own.has_data ? peer.position->offset : ReplOffset{});
+    if (peer.position && (held.is_whole || copy.state == State::kLoading)) {
+      copy.last_write = held.last_write.value_or(peer.position->offset);
+      copy.version = ranked_version(*peer.position, copy.last_write);
     }
     const bool has_own_data =
         data_.uses_granted_id && peer.position && peer.position->history == data_.stamp.id;
@@ -178,15 +175,11 @@ ShardCopy RestartGuard::copy_of(NodeIndex index, const Peer& peer, const ShardCo
     if (is_ahead || !own.has_data)
       copy.fallback = {held.is_current ? kTrustInSyncedReplica : kTrustInNewerFile, heard.offset, held.keys};
   } else {
-    // Redis and the first Skein releases never report. The offset in their heartbeats shows only whether they
-    // have any data, and not even that once this node has sent them pings. They also refuse to sync their
-    // primary.
-    const bool never_reports =
-        !can_report(index) || (!heard.dataset && peer.asked_since &&
-                               lease_.answered(index) - *peer.asked_since >= Recovery::kShortWait);
+    // Redis and Valkey never report. The offset in their heartbeats shows only whether they have any data,
+    // and not even that once this node has sent them pings. They also refuse to sync their primary.
     copy.has_data = !own.has_data && heard.offset != ReplOffset{} && !data_.uses_granted_id;
     copy.has_reported =
-        never_reports || (!own.has_data && heard.offset == ReplOffset{} && peer.has_answered_empty);
+        !can_report(index) || (!own.has_data && heard.offset == ReplOffset{} && peer.has_answered_empty);
     copy.state = copy.has_reported ? State::kLoaded : State::kUnreported;
     copy.fallback = {kTrustInSyncedReplica, heard.offset};
     if (!copy.can_be_elected) copy.failed_handovers = std::numeric_limits<int>::max();
@@ -202,7 +195,6 @@ std::vector<ShardCopy> RestartGuard::collect_copies(MonoTime now) {
   std::vector<ShardCopy> copies{own};
   for (auto& [id, peer] : peers_) {
     const NodeIndex index = topology_.find(id);
-    // An answer to a ping without the question must not count as an ignored question.
     if (!links(index).can_send() || !uses_.guard_state.asks(index)) peer.asked_since.reset();
     if (!has_left(index)) copies.push_back(copy_of(index, peer, own, now));
   }

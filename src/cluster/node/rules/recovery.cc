@@ -85,8 +85,7 @@ struct Recovery::Survey {
   Survey(const Situation& present, std::span<const ShardCopy> copies) : situation(present) {
     for (const ShardCopy& copy : copies) {
       // All nodes of a synchronous shard choose for themselves, so they must use the same ranking.
-      if (situation.is_synchronous && (copy.ignores_versions || has_unversioned_data(copy)))
-        uses_versions = false;
+      if (situation.is_synchronous && has_unversioned_data(copy)) uses_versions = false;
       if (copy.is_owner) owner_has_data = copy.has_data;
       if (copy.is_member && copy.has_reported) has_restarted_member = true;
       if (copy.is_synced && copy.has_data && copy.state == CopyState::kLoaded) has_synced_replica = true;

@@ -126,7 +126,7 @@ std::string Drift::describe(const NodeId& target, const NodeId& source) const {
   compare("ACL users", to.users, from.users);
   compare("passwords of ACL users", comparable_passwords(of(target), from),
           comparable_passwords(of(source), from));
-  if (index == kSelf ? data_.has_functions : health_.at(index).has_functions)
+  if (index == kSelf ? data_.has_functions : announced(index).has_functions)
     compare("function libraries", to.libraries, from.libraries);
   for (std::size_t i = 0; i < kSafetyDirectives.size(); ++i)
     compare(kSafetyDirectives[i].name, to.directives[i], from.directives[i]);

@@ -8,6 +8,10 @@ namespace skein::insync {
 
 namespace {
 
+// Precedes a part of a message that is mandatory, but has the encoding of an optional that is set.
+struct Present {};
+constexpr Present kPresent;
+
 // Returns references to the encoded fields of a struct, in their order in the text.
 template <typename Struct>
 auto fields_of(Struct& s) {
@@ -41,16 +45,14 @@ auto fields_of(Struct& s) {
     return std::tie(s.request, s.answered, s.verdict, s.misses_acks);
   if constexpr (std::is_same_v<T, HealthReport>)
     return std::tie(s.sickness, s.is_stopping, s.asks_probe, s.probed, s.was_port_open, s.finds_slow,
-                    s.keeps_vote);
+                    s.keeps_vote, kPresent, s.links);
   if constexpr (std::is_same_v<T, PeerStatus>)
     return std::tie(s.incarnation, s.is_enabled, s.is_leaving, s.own, s.yours, s.candidacy);
   if constexpr (std::is_same_v<T, Message>)
-    return std::tie(s.status, s.own_record, s.your_record, s.request, s.vote);
+    return std::tie(s.status, s.own_record, s.your_record, s.request, s.vote, s.seal, s.version, kPresent,
+                    s.lease, kPresent, s.health);
   if constexpr (requires { s.second; }) return std::tie(s.first, s.second);
 }
-
-// Returns the fields that follow those of fields_of(). A message from an older release ends before them.
-auto appended_fields_of(auto& message) { return std::tie(message.seal, message.version, message.lease); }
 
 template <typename T>
 concept HexName = std::is_same_v<T, NodeId> || std::is_same_v<T, ReplicationId>;
@@ -75,6 +77,8 @@ void write_field(FieldWriter& text, const T& value) {
     char digits[16];
     text.append(digits, std::to_chars(digits, std::end(digits), static_cast<std::uint64_t>(value), 16).ptr);
     text += ',';
+  } else if constexpr (std::is_same_v<T, Present>) {
+    write_field(text, true);
   } else if constexpr (HexName<T>) {
     text.append(value.view()) += ',';
   } else if constexpr (std::is_same_v<T, SlotBitmap>) {
@@ -87,10 +91,6 @@ void write_field(FieldWriter& text, const T& value) {
     for (const auto& element : value) write_field(text, element);
   } else {
     std::apply([&](const auto&... field) { (write_field(text, field), ...); }, fields_of(value));
-    if constexpr (std::is_same_v<T, Message>)
-      std::apply([&](const auto&... field) { (write_field(text, field), ...); }, appended_fields_of(value));
-    if constexpr (std::is_same_v<T, Message>) write_field(text, value.health);
-    if constexpr (std::is_same_v<T, HealthReport>) write_field(text, value.links);
     if constexpr (requires { value.claim; }) {
       if (text.has_claims) write_field(text, value.claim);
     }
@@ -138,6 +138,8 @@ bool read_field(FieldReader& text, T& value) {
     const auto [end, error] = std::from_chars(field.data(), field.data() + field.size(), number, 16);
     value = static_cast<T>(number);
     return error == std::errc{} && end == field.data() + field.size();
+  } else if constexpr (std::is_same_v<T, const Present>) {
+    return read_field(text, number) && number == 1;
   } else if constexpr (HexName<T>) {
     const auto name = T::parse(take_field(text));
     value = name.value_or(T{});
@@ -163,13 +165,6 @@ bool read_field(FieldReader& text, T& value) {
     return ok;
   } else {
     bool ok = std::apply([&](auto&... field) { return (read_field(text, field) && ...); }, fields_of(value));
-    if constexpr (std::is_same_v<T, Message>) {
-      // A message of 0.1.0 ends before the seal, and one of 0.2.0 before the health report.
-      const auto read_rest = [&](auto&... field) { return text.empty() || (read_field(text, field) && ...); };
-      ok = ok && std::apply(read_rest, appended_fields_of(value)) && read_rest(value.health);
-    }
-    // The health report ends a message, and that of 0.3.0 has no link report.
-    if constexpr (std::is_same_v<T, HealthReport>) ok = ok && (text.empty() || read_field(text, value.links));
     if constexpr (requires { value.claim; }) ok = ok && (!text.has_claims || read_field(text, value.claim));
     if constexpr (requires { is_valid(value); }) ok = ok && is_valid(value);
     return ok;

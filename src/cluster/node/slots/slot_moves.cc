@@ -76,7 +76,7 @@ void SlotMoves::note_claimed(Slot slot, NodeIndex claimant) {
   const bool is_lost = topology_.owner(slot) == primary;
   if (!is_lost && claimant != primary) return;
   close_shown_slot(slot);
-  if (is_lost && health(primary).is_valkey && !topology_.node(primary).has_failed()) {
+  if (is_lost && announced(primary).is_valkey() && !topology_.node(primary).has_failed()) {
     told_.note_spare(slot);
   } else if (!is_lost || told_.arrived().has(slot)) {
     told_.forget(slot);
@@ -160,7 +160,7 @@ bool SlotMoves::has_arrived_before(const Claim& claim, Slot slot) const {
 // but the heir.
 void SlotMoves::tell_heir_of_slots(const Arrival& arrival) {
   const NodeIndex heir = topology_.find(arrival.packet.replica_of);
-  if (heir.is_none() || heir == kSelf || !health_.at(heir).marks_packets) return;
+  if (heir.is_none() || heir == kSelf || !announced(heir).is_skein()) return;
   uses_.heartbeats.send_update(heir, arrival.sender, arrival.now.mono);
 }
 

@@ -10,13 +10,6 @@
 
 namespace skein::member {
 
-// A Skein broadcast has neither the placement nor a report, and does not withdraw the last report.
-void Datasets::on_heartbeat(const Arrival& arrival) {
-  if (!arrival.sender_is_settled || (arrival.packet.marked && !arrival.packet.placement)) return;
-  health(arrival.sender).dataset = arrival.packet.dataset;
-  health(arrival.sender).dataset_at = arrival.now.mono;
-}
-
 ReplOffset Datasets::shown_offset() const {
   if (data_.has_outdated_file) return {};
   if (self().primary.is_none() || !data_.is_whole || data_.is_loading ||
@@ -70,7 +63,7 @@ std::optional<DatasetReport> Datasets::report_for(NodeIndex to, MonoTime now) co
 
 DatasetRank Datasets::rank_of(NodeIndex index) const {
   return index == kSelf ? DatasetRank::of(shown_offset(), describe_data())
-                        : DatasetRank::of(health_.at(index).offset, health_.at(index).dataset);
+                        : DatasetRank::of(health_.at(index).offset, announced(index).dataset);
 }
 
 DatasetRank Datasets::rank_in_own_stream(ReplOffset offset) const {
@@ -107,7 +100,7 @@ StandingFacts Datasets::eligibility(MonoTime now) const {
   facts.is_outdone = shown_offset() == ReplOffset{} && !sibling_with_data().is_none();
   if (facts.data_age <= oldest_data(facts) || uses_.marks.has_job()) return facts;
   facts.is_qualified_by_sibling = std::ranges::any_of(rival_replicas(topology_), [&](NodeIndex index) {
-    const NodeHealth& sibling = health_.at(index);
+    const Announcement& sibling = announced(index);
     return sibling.dataset && sibling.dataset->qualifies_newer &&
            now - sibling.dataset_at <= settings_.node_timeout &&
            is_newer(compare_positions(rank_of(kSelf), rank_of(index)));

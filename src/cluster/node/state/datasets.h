@@ -27,8 +27,6 @@ class Datasets final : public Part {
   };
   Datasets(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
-  // Call this before answering the heartbeat, because the answer can depend on the sender's report.
-  void on_heartbeat(const Arrival& arrival);
   [[nodiscard]] std::optional<DatasetReport> report_for(NodeIndex to, MonoTime now) const;
   // Returns the offset for packet headers. It is 0 while this replica has only another shard's data.
   [[nodiscard]] ReplOffset shown_offset() const;

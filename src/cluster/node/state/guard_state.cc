@@ -20,7 +20,7 @@ constexpr int kIdleTicksOfStaleLink = 3;
 
 bool GuardState::asks(NodeIndex to) const {
   return phase_ != GuardPhase::kInactive && !to.is_none() && settings_.mark_packets &&
-         health_.at(to).marks_packets && topology_.node(to).primary == kSelf;
+         announced(to).is_skein() && topology_.node(to).primary == kSelf;
 }
 
 std::optional<HeldData> GuardState::held_data_for(NodeIndex to) const {

@@ -44,10 +44,9 @@ struct NodeLinks {
   NodeAddress not_at;  // another node has answered there
   MonoTime not_at_since{};
   MonoTime searched{};  // last, by its host name
-  // The last links in each direction by which a packet with Skein's checksum came.
+  // The last links in each direction on which the peer has shown that it is a Skein node.
   LinkId marked_in;
   LinkId marked_out;
-  LinkId batch_out;  // The peer has said on this outbound link that it reads message_batch.h.
   // The last links in each direction on which a signed heartbeat came.
   struct Signed {
     LinkId link;
@@ -259,7 +258,7 @@ struct Knowledge : InputFacts,
 };
 
 // What this node has observed of each peer. Each component that handles a peer's packets or links fills in
-// its own columns.
+// its own columns, except that only Packets writes the announcements.
 struct PeerTables {
   HealthTable health;
   std::vector<NodeLinks> links;

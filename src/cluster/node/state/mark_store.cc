@@ -64,9 +64,7 @@ void MarkStore::delete_leftovers(Slot slot) {
     outbox_.push(SlotsLost{{slot}});
 }
 
-bool MarkStore::may_keep_marks(NodeIndex replica) const {
-  return health_.at(replica).migrates_slots.value_or(true);
-}
+bool MarkStore::may_keep_marks(NodeIndex replica) const { return !announced(replica).is_redis_or_valkey(); }
 
 bool MarkStore::has_other_marks(NodeIndex replica) const {
   const auto found = replicas_.find(topology_.node(replica).id);
@@ -143,8 +141,7 @@ std::vector<NodeIndex> MarkStore::take_unanswered(MonoTime now) {
 }
 
 std::string MarkStore::message_for(NodeIndex to, MonoTime now) const {
-  if (to.is_none() || (digest_ == 0 && questions_.empty()) || health_.at(to).migrates_slots != true)
-    return {};
+  if (to.is_none() || (digest_ == 0 && questions_.empty()) || !announced(to).is_skein()) return {};
   MigrationMessage message;
   // A replica confirms a running migration only once it knows the other shard's primary. If it were promoted
   // without knowing that node, it would assume that an operator had removed the node.

@@ -44,6 +44,8 @@ class Part {
   void log(EventLevel level, std::string text) { outbox_.push(LogEvent{level, std::move(text)}); }
   [[nodiscard]] const Node& self() const { return topology_.self(); }
   [[nodiscard]] NodeHealth& health(NodeIndex index) { return health_.at(index); }
+  [[nodiscard]] const Announcement& announced(NodeIndex index) const { return health_.announced(index); }
+  [[nodiscard]] Announcement& own_announcement() { return health_.own_announcement(); }
   [[nodiscard]] NodeLinks& links(NodeIndex index) { return tables_.links[index.value]; }
   [[nodiscard]] const NodeLinks& links(NodeIndex index) const { return tables_.links[index.value]; }
   [[nodiscard]] bool reaches_majority() const {

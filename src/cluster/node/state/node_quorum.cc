@@ -63,7 +63,8 @@ std::uint64_t NodeQuorum::counts_until(const NodeId& node) const {
 
 // A node that was reset or has forgotten this member still answers pings, but would not vote.
 void NodeQuorum::on_answer(const Arrival& arrival) {
-  if (!uses_.records.is_in_use() || !arrival.sender_is_settled || !arrival.packet.quorum) return;
+  if (!uses_.records.is_in_use() || !arrival.sender_is_settled || !announced(arrival.sender).is_skein())
+    return;
   const auto& status = uses_.reports.peer(arrival.packet.sender).status;
   if (uses_.records.is_member() && status && status->yours.shard == 0) return;
   answers_[arrival.packet.sender] = shared_.ticks + timeout_ticks();
@@ -156,7 +157,7 @@ bool NodeQuorum::depends_on(NodeIndex index) const {
 std::vector<NodeId> NodeQuorum::find_nodes_without(ClusterQuorum value) const {
   std::vector<NodeId> nodes;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    if (!node.in_handshake() && (index == kSelf ? settings_.quorum : health_.at(index).quorum) != value)
+    if (!node.in_handshake() && (index == kSelf ? settings_.quorum : announced(index).quorum) != value)
       nodes.push_back(node.id);
   });
   return nodes;
@@ -175,17 +176,17 @@ void NodeQuorum::update_wanted() {
     return;
   }
   bool any_wants_nodes = has_setting;
-  bool has_older_node = false;
+  bool has_redis_node = false;
   bool are_synchronous = topology_.voter_count() > 0;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
-    any_wants_nodes = any_wants_nodes || health_.at(index).quorum == ClusterQuorum::kNodes;
-    has_older_node = has_older_node || health_.at(index).lacks_node_quorum;
+    any_wants_nodes = any_wants_nodes || announced(index).quorum == ClusterQuorum::kNodes;
+    has_redis_node = has_redis_node || announced(index).is_redis_or_valkey();
     if (!node.is_voter()) return;
     const insync::Record* theirs = uses_.records.record_of(node.id);
     are_synchronous = are_synchronous && theirs != nullptr && theirs->id.number > 0;
   });
   if (find_record_with_claim() != nullptr) {
-    is_wanted_ = any_wants_nodes && !has_older_node;
+    is_wanted_ = any_wants_nodes && !has_redis_node;
   } else {
     is_wanted_ =
         are_synchronous && (settings_.is_group() || find_nodes_without(ClusterQuorum::kNodes).empty());
@@ -197,7 +198,7 @@ void NodeQuorum::update_wanted() {
 bool NodeQuorum::can_vote(NodeIndex index) const {
   const ShardRecords& records = uses_.records;
   const NodeId& id = topology_.node(index).id;
-  if (health_.at(index).lacks_node_quorum || conditions_.is_unreachable(id)) return false;
+  if (announced(index).is_redis_or_valkey() || conditions_.is_unreachable(id)) return false;
   const auto& status = uses_.reports.peer(id).status;
   if (!status) return records.record()->has_acceptor(id);
   return status->yours.shard == records.record()->id.shard && !status->is_leaving &&
@@ -225,7 +226,7 @@ std::optional<std::vector<NodeId>> NodeQuorum::choose_acceptors() const {
 }
 
 bool NodeQuorum::refuse(const Arrival& arrival) {
-  if (arrival.packet.quorum || find_record_with_claim() == nullptr) return false;
+  if (arrival.packet.has_capabilities || find_record_with_claim() == nullptr) return false;
   if (!arrival.sender.is_none() && !health(arrival.sender).hearsay) return false;
   refused_peer_ = fmt::format("{}:{}", arrival.origin.remote_ip, arrival.packet.port);
   refused_at_ = arrival.now.mono;

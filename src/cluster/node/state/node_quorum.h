@@ -56,7 +56,7 @@ class NodeQuorum final : public Part {
   // reachable.
   [[nodiscard]] std::optional<std::vector<NodeId>> choose_acceptors() const;
 
-  // Returns true if the packet must be dropped, because it comes from Redis or an older release that is
+  // Returns true if the packet must be dropped, because it comes from a Redis or Valkey node that is
   // trying to join.
   [[nodiscard]] bool refuse(const Arrival& arrival);
   // Returns the address of a node that was refused within the last minute, or an empty string.

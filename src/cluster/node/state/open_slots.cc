@@ -54,13 +54,13 @@ void OpenSlots::note_open_elsewhere(const Arrival& arrival) {
 }
 
 std::vector<ShownSlot> OpenSlots::open_slots_for(NodeIndex to) const {
-  return !to.is_none() && health_.at(to).marks_packets ? open_slots_for_all() : std::vector<ShownSlot>{};
+  return !to.is_none() && announced(to).is_skein() ? open_slots_for_all() : std::vector<ShownSlot>{};
 }
 
 // A replica of ours that is known to understand it.
 bool OpenSlots::shows_open_slots_to(NodeIndex to) const {
   if (to.is_none() || !settings_.mark_packets) return false;
-  return topology_.node(to).primary == kSelf && health_.at(to).marks_packets;
+  return topology_.node(to).primary == kSelf && announced(to).is_skein();
 }
 
 // A change is shown at once: the keys that move next must not be ahead of it by much.

@@ -63,7 +63,7 @@ std::vector<NodeIndex> OpenVotes::primaries() const {
 // Returns this node's failover votes whose result is unknown, to report in a PONG to `to`. Only Skein nodes
 // understand this report.
 Doubts OpenVotes::doubts_for(NodeIndex to, MonoTime now) const {
-  if (!settings_.mark_packets || to.is_none() || !health_.at(to).marks_packets) return {};
+  if (!settings_.mark_packets || to.is_none() || !announced(to).is_skein()) return {};
   Doubts doubts{.is_unsure = lease_.is_unsure(now)};
   for (const NodeIndex primary : primaries()) doubts.voted_out.push_back(topology_.node(primary).id);
   return doubts;

@@ -89,16 +89,16 @@ bool PeerConditions::is_reachable_candidate(NodeIndex replica) const {
   });
 }
 
-// Older releases report no more than the first two obstacles.
 Obstacle PeerConditions::obstacle_of(NodeIndex node) const {
   const Node& row = shared_.topology().node(node);
   const NodeHealth& heard = tables_.health.at(node);
+  const Announcement& announced = tables_.health.announced(node);
   if (row.flags.has(NodeFlag::kNoFailover)) return Obstacle::kForbidden;
-  if (node == kSelf ? shared_.data.disk_fails : heard.disk_fails) return Obstacle::kStorage;
+  if (node == kSelf ? shared_.data.disk_fails : announced.disk_fails) return Obstacle::kStorage;
   if (!row.is_replica()) return Obstacle::kNone;
-  if (row.primary != kSelf || !heard.checked) return heard.fitness.obstacle;
+  if (row.primary != kSelf || !heard.checked) return announced.fitness.obstacle;
   // After a restart of this node, the replica still knows the flaw that was found before.
-  return update_obstacle(heard.fitness.obstacle, *heard.checked);
+  return update_obstacle(announced.fitness.obstacle, *heard.checked);
 }
 
 }  // namespace skein::member

@@ -17,18 +17,6 @@ bool PeerReports::is_leaving(const insync::Member& member) const {
   return status && status->incarnation == member.incarnation && status->is_leaving;
 }
 
-std::vector<NodeId> PeerReports::find_older_nodes(const insync::Record& listed) const {
-  std::vector<NodeId> older;
-  const auto check = [&](const NodeId& node) {
-    const Peer& known = peer(node);
-    if ((known.is_unsupported || (known.status && !known.lease)) && std::ranges::count(older, node) == 0)
-      older.push_back(node);
-  };
-  for (const insync::Member& member : listed.members) check(member.node);
-  for (const NodeId& acceptor : listed.acceptors) check(acceptor);
-  return older;
-}
-
 bool PeerReports::has_record(const NodeId& node, const insync::RecordId& record) const {
   const auto covers = [&](const insync::RecordId& known) {
     return known.shard == record.shard && known >= record;
@@ -38,7 +26,7 @@ bool PeerReports::has_record(const NodeId& node, const insync::RecordId& record)
 }
 
 insync::Sickness PeerReports::sickness_of(const NodeId& node) const {
-  return node == self().id ? own_.sickness : peer(node).health.value_or(insync::HealthReport{}).sickness;
+  return node == self().id ? own_.sickness : peer(node).health.sickness;
 }
 
 bool PeerReports::is_healthy(const NodeId& node) const {
@@ -51,18 +39,12 @@ bool PeerReports::is_healthy(const NodeId& node) const {
     return hosts.of(topology_.find(other)) == hosts.of(index);
   };
   return !is_lossy_neighbor(self().id, own_.sickness) && std::ranges::none_of(peers_, [&](const auto& entry) {
-    return entry.second.health && is_lossy_neighbor(entry.first, entry.second.health->sickness);
+    return is_lossy_neighbor(entry.first, entry.second.health.sickness);
   });
 }
 
 bool PeerReports::is_stopping(const NodeId& node) const {
-  return node == self().id ? data_.is_stopping
-                           : peer(node).health.value_or(insync::HealthReport{}).is_stopping;
-}
-
-const insync::LinkReport* PeerReports::links_of(const NodeId& node) const {
-  const auto& report = peer(node).health;
-  return report && report->links ? &*report->links : nullptr;
+  return node == self().id ? data_.is_stopping : peer(node).health.is_stopping;
 }
 
 insync::HealthReport PeerReports::health_for(const Peer& receiver) const {
@@ -79,10 +61,10 @@ void PeerReports::store(const NodeId& node, const insync::Message& message) {
     return std::tie(one.incarnation, one.yours.shard, one.is_leaving);
   };
   if (!sender.status || as_acceptor(*sender.status) != as_acceptor(message.status)) ++revision_;
-  if (message.health && message.health->is_stopping != is_stopping(node)) ++revision_;
+  if (message.health.is_stopping != is_stopping(node)) ++revision_;
   // The sender may share this node's disk. This node must find that out before the sender's failover needs a
   // save, during which it can report nothing.
-  if (message.health && message.health->sickness >= insync::Sickness::kCannotSave &&
+  if (message.health.sickness >= insync::Sickness::kCannotSave &&
       sickness_of(node) == insync::Sickness::kNone)
     save_lazily();
   sender.status = message.status;
@@ -90,8 +72,7 @@ void PeerReports::store(const NodeId& node, const insync::Message& message) {
   sender.lease = message.lease;
   sender.vote = message.vote;
   sender.seal = message.seal;
-  sender.version = message.version;
-  sender.is_unsupported = false;
+  sender.version = message.version.value_or(insync::VersionReport{});
   sender.asked_at.reset();
 }
 

@@ -25,17 +25,16 @@ class PeerReports final : public Part {
     std::optional<insync::PeerStatus> status;
     std::optional<insync::Vote> vote;
     std::optional<insync::Seal> seal;
-    std::optional<insync::VersionReport> version;
-    bool is_unsupported = false;    // The peer is a Redis or an older Skein.
+    insync::VersionReport version;
     bool was_told_enabled = false;  // The value of sync-replication that was last sent to the peer.
     ClusterQuorum told_quorum{};    // The same for cluster-quorum.
     // When this node sent the oldest message that the peer has not answered.
     std::optional<MonoTime> asked_at;
     MonoTime pinged_at{};
-    std::optional<insync::LeaseMessage> lease;  // From the same message as `status`.
+    insync::LeaseMessage lease;  // From the same message as `status`.
     insync::LeaseMessage lease_to_send;
-    std::optional<insync::HealthReport> health;  // Unset for releases before 0.3.0.
-    insync::HealthReport health_to_send;         // Only the fields that concern the peer.
+    insync::HealthReport health;
+    insync::HealthReport health_to_send;  // Only the fields that concern the peer.
     insync::LinkReport links_to_send;
     insync::HealthReport told_health;
     std::uint64_t started_probe = 0;
@@ -48,20 +47,19 @@ class PeerReports final : public Part {
   [[nodiscard]] const Peer& peer(const NodeId& node) const;
   // Returns whether the member hands over, or has handed over, in order to shut down.
   [[nodiscard]] bool is_leaving(const insync::Member& member) const;
-  // Returns the members and acceptors that run a release without read leases and seals.
-  [[nodiscard]] std::vector<NodeId> find_older_nodes(const insync::Record& listed) const;
   // Returns whether the node has reported that record, or a newer one of the same shard.
   [[nodiscard]] bool has_record(const NodeId& node, const insync::RecordId& record) const;
   // Returns a counter that increases when a peer restarts, learns of this shard or begins to shut down.
   [[nodiscard]] std::uint64_t revision() const { return revision_; }
 
-  // Returns what the node, which may be this one, last reported. An older release counts as healthy.
+  // Returns what the node, which may be this one, last reported. Without a report, it is healthy.
   [[nodiscard]] insync::Sickness sickness_of(const NodeId& node) const;
   // Also returns false if another node on the same host reports packet loss, which only a primary finds.
   [[nodiscard]] bool is_healthy(const NodeId& node) const;
   [[nodiscard]] bool is_stopping(const NodeId& node) const;
-  // Returns the node's last link report, or null if its release sends none.
-  [[nodiscard]] const insync::LinkReport* links_of(const NodeId& node) const;
+  [[nodiscard]] const insync::LinkReport& links_of(const NodeId& node) const {
+    return peer(node).health.links;
+  }
   [[nodiscard]] insync::HealthReport health_for(const Peer& receiver) const;
 
   void store(const NodeId& node, const insync::Message& message);

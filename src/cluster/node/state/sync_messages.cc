@@ -11,7 +11,6 @@ std::string SyncMessages::message_for(NodeIndex to, MonoTime now) {
   const bool leaves = uses_.mf_state.is_handing_over() || !uses_.mf_state.successor().is_none();
   insync::Message message{{records.me().incarnation, settings_.sync_replication, leaves}};
   if (own != nullptr) message.status.own = own->id;
-  message.lease.emplace();
   message.health = uses_.reports.health_for({});
   if (to.is_none()) return encode(message);
 
@@ -69,16 +68,16 @@ void SyncMessages::on_heartbeat(const Arrival& arrival) {
   if (message->request) conflicting_owner_ = uses_.record_votes.on_request(id, status.own, *message->request);
 }
 
-// Detects peers that do not support synchronous replication. A peer that does would include the heartbeat
-// extension in its answer to every ping that carried the extension.
+// Discards the report of a peer that has returned as Redis or Valkey, or that has been reset and no longer
+// uses synchronous replication. Any other peer includes the extension in its answer to a ping that carried
+// it.
 void SyncMessages::on_answer(const Arrival& arrival) {
   if (!uses_.records.is_in_use() || !arrival.sender_is_settled || !arrival.packet.sync.empty()) return;
   PeerReports::Peer& sender = uses_.reports.peer(arrival.packet.sender);
   if (arrival.packet.marked && (!sender.asked_at || lease_.answered(arrival.sender) < *sender.asked_at))
     return;
   sender.status.reset();
-  sender.health.reset();
-  sender.is_unsupported = true;
+  sender.health = {};
   uses_.records.learn_shard(arrival, 0);
 }
 

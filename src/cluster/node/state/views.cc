@@ -17,8 +17,7 @@ LineFacts Views::line_facts(NodeIndex index, Now now) const {
 }
 
 std::string Views::nodes_text(Now now, ClientLink client) const {
-  return format_node_lines(
-      topology_, [&](NodeIndex index) { return line_facts(index, now); }, client);
+  return format_node_lines(topology_, [&](NodeIndex index) { return line_facts(index, now); }, client);
 }
 
 ReplOffset Views::shown_offset(NodeIndex index) const {
@@ -39,7 +38,7 @@ SlotsNode Views::slots_node(NodeIndex index, ClientLink client) const {
   if (type != EndpointType::kIp) shown.metadata.emplace_back("ip", address.ip);
   if (type != EndpointType::kHostname && !node.hostname.empty())
     shown.metadata.emplace_back("hostname", node.hostname);
-  if (const std::string& zone = health_.at(index).zone; !zone.empty())
+  if (const std::string& zone = announced(index).zone; !zone.empty())
     shown.metadata.emplace_back("availability-zone", zone);
   return shown;
 }
@@ -68,7 +67,7 @@ std::string Views::slots_view_version() const {
   std::string version = concat({topology_.revision(), " ", static_cast<int>(settings_.endpoint_type)});
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (node.is_replica()) version += shown_offset(index) > DataStatus::kUnknownOffset ? 'y' : 'n';
-    if (const std::string& zone = health_.at(index).zone; !zone.empty())
+    if (const std::string& zone = announced(index).zone; !zone.empty())
       append_all(version, {"+", index.value, ":", zone.size(), ":", zone});
   });
   return version;

@@ -22,10 +22,10 @@ bool VoteRelease::are_most_primaries_up() const {
   return 2 * up > topology_.voter_count();
 }
 
-// With `cluster-quorum nodes`, the record's primary decides (rule H7). An older release never answers.
+// With `cluster-quorum nodes`, the record's primary decides (rule H7).
 bool VoteRelease::may_retire_from(const insync::Record& record) const {
-  const auto& answer = uses_.reports.peer(record.primary().node).health;
-  if (!answer || answer->keeps_vote || conditions_.is_unreachable(record.primary().node) ||
+  const PeerReports::Peer& primary = uses_.reports.peer(record.primary().node);
+  if (!primary.status || primary.health.keeps_vote || conditions_.is_unreachable(record.primary().node) ||
       waited_ > kLongestVoteRelease)
     return false;
   std::size_t staying = 0;

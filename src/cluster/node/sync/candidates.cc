@@ -91,10 +91,9 @@ ShardCopy Candidates::copy_of(const NodeId& node, MonoTime now) const {
   copy.fallback = {data.is_comparable ? 1 : 0, data.offset};
   copy.is_fallback_pending = !data.is_recovering && !data.is_comparable;
   const auto report = index == kSelf ? uses_.reports.own().version : uses_.reports.peer(node).version;
-  copy.ignores_versions = !report;
-  if (report && report->stamp) {
-    copy.version = uses_.versions.version_of(report->stamp->id, report->stamp->offset);
-    copy.last_write = report->stamp->last_write;
+  if (report.stamp) {
+    copy.version = uses_.versions.version_of(report.stamp->id, report.stamp->offset);
+    copy.last_write = report.stamp->last_write;
   }
   if (const auto seal = index == kSelf ? uses_.seal.loaded() : uses_.reports.peer(node).seal;
       seal && member != nullptr && seal->incarnation == member->incarnation)
@@ -114,7 +113,7 @@ std::vector<ShardCopy> Candidates::list_copies(MonoTime now) const {
         health_.at(index).last_shard == shared_.own_shard_id() ||
         (!node.primary.is_none() && records.is_in_shard(topology_.node(node.primary).id));
     const bool is_joining = !settings_.is_group() && is_of_shard && records.record_of(node.id) == nullptr &&
-                            !uses_.reports.peer(node.id).is_unsupported;
+                            !announced(index).is_redis_or_valkey();
     if (records.is_in_shard(node.id) || is_joining || uses_.guard_state.awaits_lent_replica(index) ||
         is_adopted)
       copies.push_back(copy_of(node.id, now));

@@ -230,7 +230,7 @@ bool InSyncSet::is_first_record_known(MonoTime now) const {
     const bool knows = index == kSelf || records.knows_record(node.id);
     voters += knows && node.is_voter() ? 1 : 0;
     if (knows || node.primary != kSelf || conditions_.is_unreachable(node.id) ||
-        uses_.reports.peer(node.id).is_unsupported)
+        announced(index).is_redis_or_valkey())
       return;
     // A manual failover needs the next record, and cannot wait until a silent replica is marked PFAIL.
     if (!uses_.mf_state.is_yielding() || is_connected(node.id)) replicas_know = false;

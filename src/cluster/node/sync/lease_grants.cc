@@ -13,8 +13,8 @@ constexpr milliseconds kLeasePromiseTime = kReadLeaseTime * 11 / 10;
 void LeaseGrants::on_heartbeat(const Arrival& arrival) {
   if (arrival.packet.sync.empty() || !arrival.sender_is_settled) return;
   PeerReports::Peer& sender = uses_.reports.peer(arrival.packet.sender);
-  if (!sender.status || !sender.lease || !sender.lease->request) return;
-  const insync::LeaseRequest& request = *sender.lease->request;
+  if (!sender.status || !sender.lease.request) return;
+  const insync::LeaseRequest& request = *sender.lease.request;
   auto& answer = sender.lease_to_send.answer;
   if (answer && !request.supersedes(answer->request)) return;
   answer = {request, grant(request, arrival.now.mono),

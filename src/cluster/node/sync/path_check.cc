@@ -83,8 +83,8 @@ bool PathCheck::can_answer(const NodeId& node) const {
   const PeerReports& reports = uses_.reports;
   const NodeIndex index = topology_.find(node);
   const auto& status = reports.peer(node).status;
-  return !index.is_none() && !topology_.node(index).has_failed() && reports.links_of(node) != nullptr &&
-         !reports.is_stopping(node) && status && status->yours.shard == uses_.records.record()->id.shard;
+  return !index.is_none() && !topology_.node(index).has_failed() && !reports.is_stopping(node) && status &&
+         status->yours.shard == uses_.records.record()->id.shard;
 }
 
 // Returns nodes that share a host with neither this node nor `other`. Those in a third zone are preferred,
@@ -128,11 +128,11 @@ void PathCheck::add_observers(const NodeId& other, Now now) {
 
 void PathCheck::read_answers() {
   for (const NodeId& id : asked_) {
-    const insync::LinkReport* report = uses_.reports.links_of(id);
-    if (report == nullptr || report->answered != request_) continue;
+    const insync::LinkReport& report = uses_.reports.links_of(id);
+    if (report.answered != request_) continue;
     // A verdict that this release does not know, or none, must not keep the member or repeat the request.
     verdict_ =
-        report->verdict == insync::PathVerdict::kUnknown ? insync::PathVerdict::kOtherFails : report->verdict;
+        report.verdict == insync::PathVerdict::kUnknown ? insync::PathVerdict::kOtherFails : report.verdict;
     return withdraw_request();
   }
   if (std::ranges::none_of(asked_, [&](const NodeId& id) { return can_answer(id); })) withdraw_request();

@@ -35,9 +35,9 @@ milliseconds PathProbes::duration() const {
 
 void PathProbes::on_heartbeat(const Arrival& arrival) {
   const NodeId& asker = arrival.packet.sender;
-  const insync::LinkReport* report = arrival.packet.sync.empty() ? nullptr : uses_.reports.links_of(asker);
-  if (report == nullptr || !report->request) return;
-  const auto [number, other] = *report->request;
+  const auto& request = uses_.reports.links_of(asker).request;
+  if (arrival.packet.sync.empty() || !request) return;
+  const auto [number, other] = *request;
   const auto running = probes_.find(asker);
   if (number == uses_.reports.peer(asker).links_to_send.answered ||
       (running != probes_.end() && running->second.request == number))

@@ -48,7 +48,7 @@ void PortCheck::ask(Now now) {
   const insync::Record& record = *uses_.records.record();
   each_other([&](NodeIndex index) {
     const NodeId& id = topology_.node(index).id;
-    if ((!record.has_acceptor(id) && !uses_.records.is_in_shard(id)) || !uses_.reports.peer(id).health ||
+    if ((!record.has_acceptor(id) && !uses_.records.is_in_shard(id)) || !uses_.reports.peer(id).status ||
         conditions_.is_unreachable(id))
       return;
     asked_.push_back(id);
@@ -61,8 +61,8 @@ void PortCheck::count_answers(MonoTime now) {
   std::size_t open = 0;
   std::size_t blocked = 0;
   for (const NodeId& id : asked_) {
-    if (const auto& report = uses_.reports.peer(id).health; report && report->probed == request_)
-      ++(report->was_port_open ? open : blocked);
+    if (const auto& report = uses_.reports.peer(id).health; report.probed == request_)
+      ++(report.was_port_open ? open : blocked);
   }
   const bool is_complete =
       open + blocked == asked_.size() || now > asked_at_ + probe_limit() + kProbeAnswerTime;
@@ -76,7 +76,7 @@ void PortCheck::on_heartbeat(const Arrival& arrival) {
   if (arrival.packet.sync.empty()) return;
   const Node& node = topology_.node(arrival.sender);
   PeerReports::Peer& sender = uses_.reports.peer(node.id);
-  const std::uint64_t request = sender.health ? sender.health->asks_probe : 0;
+  const std::uint64_t request = sender.health.asks_probe;
   if (request == 0 || request == sender.started_probe || !node.address.is_known() ||
       arrival.now.mono < sender.probed_at + kProbeInterval / 2)
     return;

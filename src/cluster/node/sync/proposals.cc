@@ -125,7 +125,7 @@ void Proposals::count_votes(Now now) {
 bool Proposals::needs_record(NodeIndex index) const {
   const Node& node = topology_.node(index);
   const ShardRecords& records = uses_.records;
-  if (records.knows_record(node.id) || uses_.reports.peer(node.id).is_unsupported) return false;
+  if (records.knows_record(node.id) || announced(index).is_redis_or_valkey()) return false;
   // While the list is short, any node may become an acceptor, but only once it has reported this shard.
   const bool seeks_acceptors =
       records.mode() == FailoverMode::kRecord && records.newest()->acceptors.size() < insync::kMaxAcceptors;
@@ -141,8 +141,8 @@ bool Proposals::needs_ping(NodeIndex index) const {
   const PeerReports::Peer& peer = uses_.reports.peer(id);
   if (index == self().primary && records.is_synchronous() && !records.is_in_shard(id)) return true;
   if (proposer_ && records.record()->has_acceptor(id) && !proposer_->has_answered(id)) return true;
-  if (peer.is_unsupported) return false;
-  if (peer.health && peer.told_health != uses_.reports.health_for(peer)) return true;
+  if (announced(index).is_redis_or_valkey()) return false;
+  if (peer.told_health != uses_.reports.health_for(peer)) return true;
   return !peer.status || peer.was_told_enabled != settings_.sync_replication ||
          peer.told_quorum != settings_.quorum || needs_record(index);
 }

@@ -29,8 +29,8 @@ void ReadLease::on_heartbeat(const Arrival& arrival) {
   const auto found = exchanges_.find(arrival.packet.sender);
   if (found == exchanges_.end()) return;
   const PeerReports::Peer& sender = std::as_const(uses_.reports).peer(arrival.packet.sender);
-  if (!sender.status || !sender.lease || !sender.lease->answer) return;
-  const insync::LeaseAnswer& answer = *sender.lease->answer;
+  if (!sender.status || !sender.lease.answer) return;
+  const insync::LeaseAnswer& answer = *sender.lease.answer;
   const MonoTime sent{nanoseconds{answer.request.sent}};
   Exchange& exchange = found->second;
   if (answer.request.term != term_ || sent <= exchange.answered || sent > asked_at_) return;
@@ -40,11 +40,6 @@ void ReadLease::on_heartbeat(const Arrival& arrival) {
   if (!answer.is_granted) return;
   exchange.granted = sent;
   exchange.grantor = sender.status->incarnation;
-}
-
-// An older release does not answer requests, so waiting for a lease would stop the shard during an upgrade.
-bool ReadLease::has_older_peer() const {
-  return !uses_.reports.find_older_nodes(*uses_.records.record()).empty();
 }
 
 MonoTime ReadLease::granted_until(const insync::Member& member) const {
@@ -74,8 +69,7 @@ MonoTime ReadLease::compute_end(MonoTime now) const {
   if (uses_.grants.awaits_predecessor()) return {};
   // If a sole member is also the only acceptor, its record cannot change without its knowledge.
   const insync::Record& record = *uses_.records.record();
-  if ((record.members.size() == 1 && uses_.records.mode() != FailoverMode::kRecord) || has_older_peer())
-    return MonoTime::max();
+  if (record.members.size() == 1 && uses_.records.mode() != FailoverMode::kRecord) return MonoTime::max();
   MonoTime end = MonoTime::max();
   uses_.in_sync.for_each_awaited(
       [&](const insync::Member& member) { end = std::min(end, granted_until(member)); });
@@ -158,7 +152,7 @@ void ReadLease::send_request(const NodeId& node, Now now) {
 
 std::string_view ReadLease::state_name() const {
   if (status_.refuses) return "refusing";
-  if (status_.end == MonoTime::max()) return term_ != 0 && has_older_peer() ? "unsupported" : "not-needed";
+  if (status_.end == MonoTime::max()) return "not-needed";
   if (wait_ || !may_ask()) return "waiting";
   return last_arrival_ ? "held" : "idle";
 }

@@ -59,7 +59,6 @@ class ReadLease final : public Part {
   };
 
   [[nodiscard]] const Exchange& exchange_with(const NodeId& node) const;
-  [[nodiscard]] bool has_older_peer() const;
   [[nodiscard]] MonoTime granted_until(const insync::Member& member) const;
   [[nodiscard]] MonoTime confirmed_until(MonoTime now) const;
   [[nodiscard]] MonoTime compute_end(MonoTime now) const;

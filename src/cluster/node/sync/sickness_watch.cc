@@ -37,7 +37,7 @@ bool SicknessWatch::cannot_save() const { return data_.save_fails || saving_for_
 void SicknessWatch::report_anonymously() {
   const auto bytes = std::make_shared<const std::string>(encode_save_failure(random_, settings_, self().id));
   each_other([&](NodeIndex index) {
-    if (links(index).out_is_up && std::as_const(uses_.reports).peer(topology_.node(index).id).health)
+    if (links(index).out_is_up && std::as_const(uses_.reports).peer(topology_.node(index).id).status)
       outbox_.push_at_once(SendPacket{links(index).out, MessageType::kPong, bytes});
   });
 }
@@ -46,9 +46,8 @@ bool SicknessWatch::on_heartbeat(const Arrival& arrival) {
   if (!arrival.sender.is_none() || !arrival.origin.link.is_inbound()) return true;
   const auto id = NodeId::parse(arrival.packet.fault);
   if (!id || topology_.find(*id).is_none()) return true;
-  auto& last = uses_.reports.peer(*id).health;
-  if (!last) last.emplace();
-  last->sickness = std::max(last->sickness, insync::Sickness::kBlockedBySave);
+  insync::Sickness& sickness = uses_.reports.peer(*id).health.sickness;
+  sickness = std::max(sickness, insync::Sickness::kBlockedBySave);
   return false;
 }
 
@@ -72,7 +71,7 @@ insync::Sickness SicknessWatch::find_own_sickness() const {
   if (data_.is_busy) return kBusy;
   if (self().primary.is_none()) return kNone;
   const auto& primary = uses_.reports.peer(topology_.node(self().primary).id).health;
-  return primary && primary->finds_slow ? kSlow : kNone;
+  return primary.finds_slow ? kSlow : kNone;
 }
 
 void SicknessWatch::report(insync::Sickness sickness, Now now) {
@@ -130,7 +129,7 @@ bool SicknessWatch::may_be_replaced_by(const NodeId& member) const {
   const bool is_sick = uses_.port_check.is_blocked() || stops_writes(uses_.reports.own().sickness);
   if (!uses_.port_check.is_undecided() && (!is_sick || own_sick_for_ > patience() + kTimeToTakeOver))
     return false;
-  return uses_.reports.peer(member).health && uses_.reports.is_healthy(member) &&
+  return uses_.reports.peer(member).status && uses_.reports.is_healthy(member) &&
          !conditions_.is_unreachable(member) &&
          !topology_.node(topology_.find(member)).flags.has(NodeFlag::kNoFailover);
 }

@@ -105,8 +105,7 @@ Succession::Action Succession::choose_among_members(Now now) {
   const auto rank = [&](const Candidate& one) {
     const auto report = one.member.node == self().id ? uses_.reports.own().version
                                                      : uses_.reports.peer(one.member.node).version;
-    return DatasetRank::of(one.data.offset,
-                           DatasetReport{.stamp = report && report->stamp ? *report->stamp : DataStamp{}});
+    return DatasetRank::of(one.data.offset, DatasetReport{.stamp = report.stamp.value_or(DataStamp{})});
   };
   const auto is_ready = [](const Candidate& one) { return one.data.can_be_elected && !one.data.is_loading; };
   const auto is_fit = [&](const insync::Member& one) {
@@ -220,9 +219,8 @@ void Succession::propose_self(Action action, bool is_forced, Now now) {
                       : uses_.proposals.choose_acceptors(next.members.size());
   };
   // A predecessor that shuts down stays for now if this node would be the only member, because the whole
-  // cluster may be stopping. Its later removal needs acceptors that wait for it, which older releases do not.
-  const bool keeps_predecessor = next.members.size() == 2 && uses_.reports.find_older_nodes(next).empty() &&
-                                 choose_acceptors().has_value();
+  // cluster may be stopping.
+  const bool keeps_predecessor = next.members.size() == 2 && choose_acceptors().has_value();
   std::erase_if(next.members, [&](const insync::Member& member) {
     return !keeps_predecessor && uses_.reports.is_leaving(member);
   });

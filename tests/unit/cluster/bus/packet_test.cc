@@ -129,12 +129,12 @@ TEST(Packet, FieldsLieWhereRedisHasThem) {
   EXPECT_EQ(b.substr(2168, 9), std::string("10.1.2.3\0", 9));
   EXPECT_EQ(b.substr(2214, 2), std::string("\0\2", 2));
   EXPECT_EQ(b.substr(2216, 4), "SkCR");
-  EXPECT_EQ(b.substr(2224, 22), std::string(22, '\0'));
+  EXPECT_EQ(b.substr(2224, 22), '\x40' + std::string(21, '\0'));
   EXPECT_EQ(b.substr(2246, 2), "\x17\x70");
   EXPECT_EQ(b.substr(2248, 2), "\x42\x68");
   EXPECT_EQ(b.substr(2250, 2), std::string("\0\x11", 2));
   EXPECT_EQ(b[2252], '\0');
-  EXPECT_EQ(b.substr(2253, 3), std::string("\4\0\x80", 3));
+  EXPECT_EQ(b.substr(2253, 3), std::string("\4\0\x88", 3));
   EXPECT_EQ(b.substr(2256, 40), std::string(40, 'b'));
   EXPECT_EQ(b.substr(2256 + 40, 8), std::string("\0\0\0\5\0\0\0\6", 8));
   EXPECT_EQ(b.substr(2256 + 48, 4), std::string("::1\0", 4));

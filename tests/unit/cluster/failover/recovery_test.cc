@@ -39,7 +39,7 @@ ShardCopy loading(ShardCopy copy) {
 }
 
 template <typename Field, typename Value = bool>
-ShardCopy with(ShardCopy copy, Field ShardCopy::*field, Value value = true) {
+ShardCopy with(ShardCopy copy, Field ShardCopy::* field, Value value = true) {
   copy.*field = value;
   return copy;
 }
@@ -198,7 +198,6 @@ TEST_F(RecoveryTest, ProofNeedsAWinnerThatReachesTheSeal) {
   EXPECT_EQ(wait_for({owner, listed(absent('b')), complete}), kTimeout);
   EXPECT_FALSE(recovery.decision().drops_members);
   EXPECT_EQ(wait_for({owner, absent('b'), complete}), 2s);
-  EXPECT_EQ(wait_for({owner, listed(absent('b')), with(complete, &ShardCopy::ignores_versions)}), kForever);
   EXPECT_EQ(wait_for({owner, listed(blank('b'))}), 0s) << "all members have reported";
 }
 

@@ -33,7 +33,7 @@ struct SavedState;
                                                 std::string_view question = {});
 
 // Returns an anonymous PONG whose fault extension names the node `id`. It says that this node cannot save
-// nodes.conf, without counting as a sign of life or showing unsaved state. Older releases ignore it.
+// nodes.conf, without counting as a sign of life or showing unsaved state.
 [[nodiscard]] std::string encode_save_failure(Random& random, const NodeSettings& settings, const NodeId& id);
 
 enum class TwinVerdict {

@@ -25,7 +25,7 @@ struct DatasetRank {
   std::optional<Fallback> fallback{};  // Unset if the node has no data.
   bool is_from_primary = false;        // As in DatasetReport.
 
-  // Ranks a node by its heartbeats. Redis, Valkey and Skein before 0.3.0 send only the offset.
+  // Ranks a node by its heartbeats. Redis and Valkey send only the offset.
   [[nodiscard]] static DatasetRank of(ReplOffset offset, const std::optional<DatasetReport>& report = {});
 };
 

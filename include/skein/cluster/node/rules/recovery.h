@@ -44,7 +44,6 @@ struct ShardCopy {
   std::optional<DataVersion> sealed{};  // The version in the seal of the incarnation that the record lists.
   DatasetRank::Fallback fallback{};
   bool is_fallback_pending = false;  // `fallback` may still rise when the node hears from the members.
-  bool ignores_versions = false;     // The node runs a release that chooses the winner by `fallback` alone.
   bool is_placed = false;  // In an asynchronous shard, an operator has put this node's file in place.
 
   [[nodiscard]] DatasetRank rank() const;

@@ -14,7 +14,7 @@
 // count a majority of the same voters. If the number of voters has dropped, the earlier number still sets the
 // quorum, because the missing ones may have successors that can vote and were not asked.
 //
-// A node that does not answer (it is down, or runs Redis or an older Skein) confirms nothing.
+// A node that does not answer (it is down, or runs Redis or Valkey) confirms nothing.
 #pragma once
 
 #include <cstddef>

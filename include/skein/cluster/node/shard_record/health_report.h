@@ -73,7 +73,7 @@ struct HealthReport {
   bool was_port_open = false;
   bool finds_slow = false;  // The receiver is a slow replica of the sender.
   bool keeps_vote = false;  // The receiver is stopping, but stays an acceptor of the sender's shard.
-  std::optional<LinkReport> links{};  // Unset for releases before 0.4.0.
+  LinkReport links{};
   friend bool operator==(const HealthReport&, const HealthReport&) = default;
 };
 

@@ -96,20 +96,19 @@ struct Message {
   std::optional<Record> your_record;
   std::optional<Request> request;  // The sender's proposal for the next record of its own shard.
   std::optional<Vote> vote;        // The sender's vote on the next record of the receiver's shard.
-  // Older releases do not send the fields below.
-  std::optional<Seal> seal{};  // The seal that the sender found at startup. Sent with `status.candidacy`.
-  std::optional<VersionReport> version{};
-  std::optional<LeaseMessage> lease{};  // Always set by a node that supports read leases.
+  std::optional<Seal> seal{};      // The seal that the sender found at startup. Sent with `status.candidacy`.
+  std::optional<VersionReport> version{};  // Also sent with `status.candidacy`.
+  LeaseMessage lease{};
+  HealthReport health{};
 
-  std::optional<HealthReport> health{};  // Always set since 0.3.0.
   friend bool operator==(const Message&, const Message&) = default;
 };
 
 // Returns nullopt if the message contains no claim.
 [[nodiscard]] std::optional<Epoch> highest_claim_epoch(const Message& message);
 
-// An encoding starts with this prefix if it contains a claim. Older releases reject it, so they cannot drop
-// the claim and keep the rest of the record.
+// An encoding starts with this prefix if it contains a claim. A release without claims rejects such a
+// nodes.conf, so it cannot drop the claim and keep the rest of the record.
 inline constexpr std::string_view kClaimsPrefix = "v2,";
 
 // The heartbeat extension and the saved records are both encoded as comma-separated hexadecimal fields

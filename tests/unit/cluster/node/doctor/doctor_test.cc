@@ -93,7 +93,9 @@ class Doctor : public testing::Test {
 
   MonoTime now_{std::chrono::hours{5}};
   Topology topology_{make('a', NodeFlag::kMyself | NodeFlag::kPrimary)};
-  HealthTable health_;
+  struct : HealthTable {
+    using HealthTable::edit_announcement;
+  } health_;
   NodeSettings settings_{.port = 7000, .node_timeout = 2000ms};
   ClusterState state_ = ClusterState::kOk;
   DataStatus data_{.offset = {1000}};
@@ -447,7 +449,7 @@ TEST_F(Doctor, Hosts) {
 TEST_F(Doctor, HostNamesAndZones) {
   const auto place = [&](std::string_view hosts, std::string_view zones) {
     for (std::size_t i = 0; i < hosts.size(); ++i) {
-      NodeHealth& heard = health_.at(at(static_cast<char>('a' + i)));
+      Announcement& heard = health_.edit_announcement(at(static_cast<char>('a' + i)));
       heard.host = hosts.substr(i, 1);
       heard.zone = zones.substr(i, 1);
     }

@@ -28,27 +28,35 @@ class Extensions : public testing::Test {
   // The host name in the answer to a ping of the peer.
   std::string answered_name(bool understands_extensions) {
     PacketHeader header;
+    header.understands_extensions = understands_extensions;
+    return answer(header, false, kLink).hostname;
+  }
+
+  struct Answer {
+    std::string hostname;
+    bool has_placement = false;
+  };
+  Answer answer(PacketHeader header, bool is_marked, LinkId link) {
     header.type = MessageType::kPing;
     header.sender = *NodeId::parse(std::string(NodeId::kSize, 'b'));
     header.port = 7001;
     header.bus_port = 17001;
     header.flags = NodeFlag::kPrimary;
-    header.understands_extensions = understands_extensions;
-    node_.on_packet({kLink, "127.0.0.1", "127.0.0.1"}, encode_heartbeat(header, {}, {}, false), kNow);
-    std::optional<std::string> name;
+    node_.on_packet({link, "127.0.0.1", "127.0.0.1"}, encode_heartbeat(header, {}, {}, is_marked), kNow);
+    std::optional<Answer> found;
     for (Effects effects = node_.take_effects(); !effects.empty(); effects = node_.take_effects()) {
       for (const auto& effect : effects) {
         if (const auto* save = std::get_if<SaveTopology>(&effect)) node_.on_saved(save->ticket, kNow);
         const auto* send = std::get_if<SendPacket>(&effect);
-        if (send == nullptr || send->link != kLink) continue;
+        if (send == nullptr || send->link != link) continue;
         const auto decoded = decode_packet(*send->bytes);
         const auto& packet = std::get<Packet>(decoded);
         EXPECT_TRUE(packet.understands_extensions);
-        name = packet.hostname;
+        found = Answer{std::string(packet.hostname), packet.placement.has_value()};
       }
     }
-    EXPECT_TRUE(name.has_value()) << "no answer";
-    return name.value_or("");
+    EXPECT_TRUE(found.has_value()) << "no answer";
+    return found.value_or(Answer{});
   }
 
   FakeKeys keys_;
@@ -59,6 +67,14 @@ class Extensions : public testing::Test {
 TEST_F(Extensions, TheHostNameGoesToThoseWhoDoNotSayThatTheyUnderstandIt) {
   EXPECT_EQ(answered_name(false), "one.example");
   EXPECT_EQ(answered_name(true), "one.example");
+}
+
+TEST_F(Extensions, OnlyAPeerThatRunsASupportedSkeinNowGetsSkeinsExtensions) {
+  EXPECT_TRUE(answer({}, true, LinkId::inbound(1)).has_placement);
+  EXPECT_FALSE(answer({}, false, LinkId::inbound(2)).has_placement) << "it has returned as Redis";
+  EXPECT_TRUE(answer({}, true, LinkId::inbound(3)).has_placement);
+  EXPECT_FALSE(answer({.has_capabilities = false}, true, LinkId::inbound(4)).has_placement)
+      << "a release before 0.4.0";
 }
 
 }  // namespace

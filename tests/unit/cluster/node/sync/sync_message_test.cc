@@ -38,14 +38,16 @@ TEST(SyncMessage, SurvivesEncodingAndIgnoresAppendedFields) {
   EXPECT_EQ(parse_message(encode(sample_message()) + "1,later,"), sample_message());
 }
 
-TEST(SyncMessage, ATruncationIsRejectedUnlessItIsTheMessageOfAnOlderRelease) {
+TEST(SyncMessage, ATruncationIsRejected) {
   const std::string text = encode(sample_message());
-  const std::size_t older_size = text.find("1,f0,3,1,f1,2,4d,");
-  ASSERT_NE(older_size, std::string::npos);
   for (std::size_t size = 0; size < text.size(); ++size)
-    EXPECT_EQ(parse_message(text.substr(0, size)).has_value(),
-              size == older_size || size == text.find("1,6,1,aa,bb,") || size == text.find("1,1,cc,"))
-        << size;
+    EXPECT_FALSE(parse_message(text.substr(0, size))) << size;
+}
+
+TEST(SyncMessage, TheLeaseAndTheReportsAreEncodedAsOptionalsThatAreSet) {
+  EXPECT_TRUE(encode(sample_message())
+                  .ends_with(",1,1,7e,384,1,1,7f,320,0,1,0,1,6,1,aa,bb,1,0,1,1,1,cc," +
+                             repeated_id('b').str() + ",dd,3,1,"));
 }
 
 TEST(SyncMessage, ARecordOutsideTheLimitsIsRejected) {
