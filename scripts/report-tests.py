@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Summarizes ctest's JUnit files: the slowest tests, the simulators' exemptions, skipped tests and failures.
+"""Summarizes ctest's JUnit files: the slowest and most expensive tests, the simulators' exemptions, skipped tests and failures.
 
     scripts/report-tests.py build/results/release.unit.xml ...
 
@@ -43,6 +43,12 @@ def find_skips(test: Test) -> Iterator[str]:
             yield f"{test.name} {case}: {' '.join(reason.split())}"
 
 
+def read_cpu_seconds(test: Test) -> float:
+    """Returns the time that print-cpu-time.sh has printed, or 0."""
+    times = re.search(r"^CPU_SECONDS (\S+) (\S+)\s*\Z", test.output, re.MULTILINE)
+    return sum(float(each.replace(",", ".")) for each in times.groups()) if times else 0
+
+
 def count_exemptions(test: Test) -> list[str]:
     totals: collections.Counter[str] = collections.Counter()
     for count, cause in re.findall(r"^  exempted +(\d+) x (.*)$", test.output, re.MULTILINE):
@@ -74,6 +80,8 @@ def main() -> int:
 
     slowest = sorted(tests, key=lambda test: -test.seconds)[:5]
     print_section("Slowest tests", [f"{test.seconds:4.0f} s  {test.name}" for test in slowest])
+    costliest = sorted(((read_cpu_seconds(test), test.name) for test in tests), reverse=True)[:20]
+    print_section("Most CPU time", [f"{seconds:4.0f} s  {name}" for seconds, name in costliest if seconds])
     print_section("Exemptions from the simulators' checks", [line for test in tests for line in count_exemptions(test)])
     print_section("Skipped as expected", [skip for skip in skips if skip not in unlisted])
     print_section("Skipped on this machine (an error in CI, see tests/allowed-skips.txt)", unlisted)

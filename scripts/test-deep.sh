@@ -20,7 +20,16 @@ deep_tidy() { scripts/tidy.sh; }
 # Large units hide missing includes, which would break the dev preset and builds with little memory.
 deep_batches() { build dev quick_test_programs; }
 
-# This is the only part that runs the whole end-to-end suite. A sanitized server needs more CPU, so fewer tests run at once.
+# All end-to-end tests at their full sizes, with the programs and test cases that CI leaves out.
+deep_long() {
+  local status=0
+  build release integration_programs
+  run_end_to_end release || status=1
+  scripts/report-tests.py "$results"/release.end-to-end.xml
+  return $status
+}
+
+# A sanitized server needs more CPU, so fewer tests run at once.
 deep_asan() {
   local status=0
   build asan quick_test_programs area_fuzz_test_programs
@@ -355,7 +364,7 @@ deep_fresh() { /usr/bin/python3 tests/integration/packaging/fresh_system_test.py
 deep_arm64() { scripts/test-arm64.sh; }
 
 computing=(tidy batches sim settings fuzz)
-serving=(fresh asan tsan threads advice trials faults availability audit queues copy migration placement paths conformance differential hostile scripts families upgrade encryption kubernetes release packages lifecycle arm64 soak)
+serving=(fresh long asan tsan threads advice trials faults availability audit queues copy migration placement paths conformance differential hostile scripts families upgrade encryption kubernetes release packages lifecycle arm64 soak)
 
 # Runs those of the given parts that were requested.
 run_parts() {

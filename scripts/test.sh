@@ -10,7 +10,7 @@ usage() {
 usage: scripts/test.sh          unit and command tests, short simulations and the main end-to-end tests
        scripts/test.sh AREA     an incremental build and the tests of one area
        scripts/test.sh --areas  list the areas
-       scripts/test.sh --all    what CI runs: all areas, ASan, clang-tidy and Redis's own tests
+       scripts/test.sh --all    what CI runs: all areas without their long tests, ASan, clang-tidy and Redis's own tests
 
 SKEIN_PRESET=dev uses the development build, which takes longer at first but is quick to rebuild after an edit.
 END
@@ -33,6 +33,7 @@ else
   scripts/install-deps.sh test
   export SKEIN_SIM_SEEDS=${SKEIN_SIM_SEEDS:-3}
 fi
+[[ $label == area_* ]] || export SKEIN_SHORT=1  # See tests/integration/testbed/runner.py.
 configure "$preset"
 
 if [[ $label == area_* ]]; then

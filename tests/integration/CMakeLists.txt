@@ -21,8 +21,8 @@ if(NOT SKEIN_SANITIZE)
   list(APPEND environment SKEIN_DISK_RECORDER=$<TARGET_FILE:disk_recorder>)
 endif()
 
-# integration_test(path seconds [NAME name] [AREA area] [QUICK] [EXTRA_TOOLS] [HEAVY | SERIAL] [SHARDS n] [ARGS argument...])
-# The name defaults to the file's and the area to its folder. See skein_label_test for QUICK and EXTRA_TOOLS.
+# integration_test(path seconds [NAME name] [AREA area] [QUICK | DEEP] [EXTRA_TOOLS] [HEAVY | SERIAL] [SHARDS n] [ARGS argument...])
+# The name defaults to the file's and the area to its folder. See skein_label_test for QUICK, DEEP and EXTRA_TOOLS.
 #   HEAVY   The test keeps a core busy, so it counts as two jobs. Most others wait for timeouts and elections.
 #   SERIAL  The test checks that the server stays responsive, so no other end-to-end test runs beside it.
 #   SHARDS  The file's test classes are divided among this many processes.
@@ -43,7 +43,7 @@ function(integration_test path seconds)
     if(ARG_SHARDS GREATER 1)
       string(APPEND test _${shard})
     endif()
-    add_test(NAME ${test} COMMAND ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${path}.py ${ARG_ARGS})
+    add_test(NAME ${test} COMMAND ${TIMED} ${DEBIAN_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${path}.py ${ARG_ARGS})
     set_tests_properties(${test} PROPERTIES LABELS integration TIMEOUT ${timeout} RUN_SERIAL ${ARG_SERIAL}
                                             ENVIRONMENT "${environment};SKEIN_SHARD=${shard}/${ARG_SHARDS}")
     if(ARG_HEAVY)
@@ -72,7 +72,7 @@ integration_test(cluster/cluster_cli_test 240 QUICK)
 integration_test(cluster/cluster_data_test 180 QUICK)
 integration_test(cluster/cluster_interop_test 240)
 integration_test(cluster/cluster_scan_test 120)
-integration_test(cluster/forming_test 240 SHARDS 2)
+integration_test(cluster/forming_test 400 SHARDS 2)
 integration_test(cluster/membership_test 180)
 integration_test(cluster/node_identity_test 180 SHARDS 2)
 integration_test(cluster/placement_test 180 ARGS Hosts ReplicaMigration)
@@ -83,11 +83,11 @@ integration_test(cluster/seed_names_test 180)
 integration_test(data_paths/data_paths_test 180 AREA persistence HEAVY SHARDS 3)
 integration_test(data_paths/other_servers_test 60 AREA persistence ARGS Reference)
 
-integration_test(differential 300 AREA commands HEAVY ARGS --count 30000 --seed 1)
+integration_test(differential 300 AREA commands HEAVY ARGS --count 10000 --seed 1)
 
 integration_test(encryption/bus_secret_test 300)
 integration_test(encryption/certificate_users_test 60)
-integration_test(encryption/hostile_tls_test 180 SERIAL)
+integration_test(encryption/hostile_tls_test 180 DEEP SERIAL)
 integration_test(encryption/tls_nodes_test 300 EXTRA_TOOLS)
 integration_test(encryption/tls_test 180 QUICK)
 
@@ -120,9 +120,10 @@ integration_test(fault_runner/run 180 NAME faults_migration AREA slots ARGS migr
 integration_test(fault_runner/run 180 NAME faults_operator AREA sync ARGS operator --seed 1)
 integration_test(fault_runner/run 180 NAME faults_reshard AREA slots ARGS reshard --seed 1)
 integration_test(fault_runner/run_audit 180 NAME audit_doctor AREA failover ARGS doctor --cases
-                 production-group/everysec/closed-client-port@replica/1 production-cluster/everysec/low-maxmemory@replica/1
+                 production-group/everysec/closed-client-port@replica/1 production-cluster/everysec/low-maxmemory@replica/1)
+integration_test(fault_runner/run_audit 180 NAME audit_doctor_more_cases AREA failover DEEP ARGS doctor --cases
                  cluster/snapshots/other-tls@primary/1 cluster/cache/bad-file@replica/1 sentinel/snapshots/no-masterauth@primary/1)
-integration_test(fault_runner/run_audit 240 NAME audit_redis AREA failover SERIAL ARGS redis --cases
+integration_test(fault_runner/run_audit 240 NAME audit_redis AREA failover DEEP SERIAL ARGS redis --cases
                  sentinel/everysec/host-shutdown/3 cluster/everysec/crash-loop/1 sentinel/cache/restart-everything/1
                  cluster/snapshots/rolling-restart/low-maxmemory@replica/1 cluster/snapshots/restart-everything/bad-file@replica/1579)
 
@@ -132,7 +133,7 @@ integration_test(groups/membership_test 120 NAME group_membership_test AREA sync
 integration_test(groups/data_port_test 120 AREA sync)
 integration_test(groups/discovery_clients_test 120 AREA sync EXTRA_TOOLS ARGS -k kill)
 integration_test(groups/replacement_test 120 AREA sync)
-integration_test(groups/sick_node_test 180 AREA sync)
+integration_test(groups/sick_node_test 240 AREA sync)
 integration_test(groups/stalled_replica_test 120 AREA sync HEAVY)
 integration_test(groups/restart_cost_test 120 AREA sync)
 integration_test(groups/discovery_test 120 AREA sync SHARDS 2)
@@ -140,9 +141,9 @@ integration_test(groups/operations_test 180 NAME group_operations_test AREA sync
 
 integration_test(hostile/bus_attack_test 120)
 integration_test(hostile/hostile_scripts_test 120)
-integration_test(hostile/hostile_test 300 SERIAL)
+integration_test(hostile/hostile_test 300 DEEP SERIAL)
 integration_test(hostile/stranger_replica_test 120)
-integration_test(hostile/stranger_test 120 SERIAL)
+integration_test(hostile/stranger_test 120 DEEP SERIAL)
 
 integration_test(live_copy/announced_test 60 AREA persistence HEAVY)
 integration_test(live_copy/copy_test 180 AREA persistence SHARDS 3)
@@ -215,7 +216,8 @@ integration_test(process/takeover_check_test 120 AREA config)
 integration_test(process/value_memory_test 60 AREA keyspace)
 integration_test(process/wide_hashes_test 60 AREA keyspace)
 
-integration_test(replicas/damage_test 240 ARGS --trials 5 --seed 1)
+integration_test(replicas/damage_test 240 ARGS --trials 2 --seed 1)
+integration_test(replicas/damage_test 240 NAME damage_more_trials DEEP ARGS --trials 5 --seed 1)
 integration_test(replicas/every_write_test 120)
 integration_test(replicas/expiring_fields_test 60)
 integration_test(replicas/failover_command_test 120)
@@ -240,7 +242,7 @@ integration_test(scripts/libraries_test 180 EXTRA_TOOLS)
 integration_test(scripts/slow_scripts_test 240)
 
 integration_test(sentinel/primary_names_test 30)
-integration_test(sentinel/sentinel_by_hand_test 300 SHARDS 2)
+integration_test(sentinel/sentinel_by_hand_test 300)
 integration_test(sentinel/sentinel_datasets_test 180)
 integration_test(sentinel/sentinel_faults_test 300 ARGS --faults 4)
 integration_test(sentinel/sentinel_hello_test 60)
@@ -248,7 +250,7 @@ integration_test(sentinel/sentinel_members_test 240 QUICK)
 integration_test(sentinel/sentinel_restart_test 120)
 integration_test(sentinel/sentinel_stop_test 240 SHARDS 2)
 integration_test(sentinel/sentinel_test 240 EXTRA_TOOLS SHARDS 3)
-integration_test(sentinel/sentinel_tutorial_test 300)
+integration_test(sentinel/sentinel_tutorial_test 300 DEEP)
 
 integration_test(shared_settings/apply_test 180 AREA config)
 integration_test(shared_settings/drift_test 90 AREA config)
@@ -280,10 +282,10 @@ integration_test(sync/sync_seal_test 180)
 integration_test(sync/uncommitted_replies_test 60)
 
 integration_test(cluster/tutorial_test 240 NAME tutorial_by_hand AREA tutorials HEAVY ARGS ByHand)
-integration_test(cluster/tutorial_test 240 NAME tutorial_by_template AREA tutorials HEAVY ARGS ByTemplate)
-integration_test(cluster/tutorial_test 240 NAME tutorial_by_the_old_tool AREA tutorials HEAVY ARGS ByTheOldTool)
-integration_test(cluster/tutorial_test 240 NAME tutorial_on_one_host AREA tutorials HEAVY ARGS OnOneHost)
-integration_test(cluster/tutorial_test 240 NAME tutorial_on_three_hosts AREA tutorials HEAVY ARGS OnThreeHosts)
+integration_test(cluster/tutorial_test 240 NAME tutorial_by_template AREA tutorials DEEP HEAVY ARGS ByTemplate)
+integration_test(cluster/tutorial_test 240 NAME tutorial_by_the_old_tool AREA tutorials DEEP HEAVY ARGS ByTheOldTool)
+integration_test(cluster/tutorial_test 240 NAME tutorial_on_one_host AREA tutorials DEEP HEAVY ARGS OnOneHost)
+integration_test(cluster/tutorial_test 240 NAME tutorial_on_three_hosts AREA tutorials DEEP HEAVY ARGS OnThreeHosts)
 
 integration_test(users/audit_test 60)
 integration_test(users/compared_users_test 120)

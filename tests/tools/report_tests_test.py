@@ -23,7 +23,7 @@ class Report(unittest.TestCase):
         with tempfile.TemporaryDirectory() as name:
             folder = pathlib.Path(name)
             (folder / "test.py").write_text(program)
-            (folder / "CTestTestfile.cmake").write_text(f"add_test(unit_keyspace {sys.executable} -B test.py)")
+            (folder / "CTestTestfile.cmake").write_text(f"add_test(unit_keyspace {ROOT}/scripts/print-cpu-time.sh {sys.executable} -B test.py)")
             script = (f". scripts/test-steps.sh; results={folder}; run_ctest {build}.test --test-dir {folder} >/dev/null 2>&1;"
                       f"scripts/report-tests.py {folder}/*.xml")
             done = subprocess.run(["bash", "-c", script], cwd=ROOT, env=environment, text=True, capture_output=True)
@@ -54,6 +54,16 @@ class Report(unittest.TestCase):
     def test_exemptions_are_added_up(self):
         program = "for count in (2, 40): print(f'  exempted {count:7} x leader stalled')"
         self.assertIn("42 x release/unit_keyspace: leader stalled", self.report(program)[1])
+
+    def test_the_cpu_time_includes_children(self):
+        program = "import os, time\nif os.fork(): os.wait()\nelse:\n while time.process_time() < 0.6: pass"
+        self.assertRegex(self.report(program)[1], r"Most CPU time:\n +1 s  release/unit_keyspace")
+
+    def test_a_short_run_omits_deep_methods_and_classes(self):
+        program = unittest_file(*["self.skipTest('ran')"] * 3).replace(
+            "unittest.main()", "testbed.deep(Case0)\ntestbed.deep(Case1.test_it)\nclass Case3(Case0): pass\nunittest.main()")
+        outputs = [self.report(program, SKEIN_SHORT=short)[1] for short in ("", "1")]
+        self.assertEqual([[0, 1, 2, 3], [2, 3]], [[number for number in range(4) if f"Case{number}." in output] for output in outputs])
 
     def test_each_class_runs_in_exactly_one_shard(self):
         program = unittest_file(*["self.skipTest('ran')"] * 3)

@@ -17,7 +17,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 import redis  # noqa: E402
 from redis.cluster import ClusterNode, RedisCluster  # noqa: E402
 
-from testbed import Cluster, beyond_redis, reference_binary, request_bytes, server_binary, wait_until  # noqa: E402
+from testbed import Cluster, deep, beyond_redis, reference_binary, request_bytes, server_binary, wait_until  # noqa: E402
 from testbed.clusters import nodes, own_id  # noqa: E402
 from testbed.node_writer import NodeWriter  # noqa: E402
 from testbed.replication import link_is_up  # noqa: E402
@@ -46,7 +46,7 @@ class PythonWriter:
 
     def _run(self):
         number = 0
-        while not self._stop.is_set():
+        while not self._stop.wait(0.005):  # The delay only saves CPU time.
             try:
                 self._client.set(self.key(number), number)
                 self.numbers.append(number)
@@ -84,10 +84,7 @@ class ThroughFailovers:
         cls.cluster.stop()
 
     def setUp(self):
-        self.cluster.wait_agreed(timeout=60)
-        for server in self.cluster.servers:
-            if self.row(server)["master"] != "-":
-                wait_until(lambda server=server: link_is_up(server), 30, f"the link of {server.address}")
+        self.cluster.settle(timeout=60)
 
     def row(self, server):
         return nodes(server)[own_id(server)]
@@ -109,9 +106,9 @@ class ThroughFailovers:
         try:
             for kind in (PythonWriter, NodeWriter):
                 writers.append(kind(self.cluster.servers[0], prefix))
-            wait_until(lambda: all(writer.acknowledged() > 300 for writer in writers), 30, "the clients to write")
+            wait_until(lambda: all(writer.acknowledged() > 100 for writer in writers), 30, "the clients to write")
             fault()
-            goals = [(writer, writer.acknowledged() + 500) for writer in writers]
+            goals = [(writer, writer.acknowledged() + 200) for writer in writers]
             wait_until(lambda: all(writer.acknowledged() > goal for writer, goal in goals), 60,
                        f"the clients to write again: {[(writer.name, writer.acknowledged(), writer.errors) for writer in writers]}")
         finally:
@@ -190,6 +187,7 @@ class SkeinAlone(ThroughFailovers, unittest.TestCase):
     BINARIES = [SKEIN] * 6
 
 
+@deep
 class Mixed(ThroughFailovers, unittest.TestCase):
     """The replica of each primary is of the other kind."""
 

@@ -1,6 +1,7 @@
 // Writes io:<prefix>:0, :1, ... into a cluster until its input ends: node ioredis_writer.js <host:port> <prefix>.
 // Prints how many are acknowledged, ten times a second, and at its end as JSON which failed, with the
 // errors that were seen. testbed/node_writer.py runs it.
+const {setTimeout} = require('node:timers/promises');
 const Redis = require('ioredis');
 
 const [address, prefix] = process.argv.slice(2);
@@ -16,6 +17,7 @@ const errors = {};
 
 async function write() {
   while (!stopped) {
+    await setTimeout(5);  // The delay only saves CPU time.
     const number = next++;
     try {
       await cluster.set(`io:${prefix}:${number}`, number);

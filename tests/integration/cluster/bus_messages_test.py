@@ -59,7 +59,7 @@ class Messages(unittest.TestCase):
         cls.cluster = Cluster(**{"notify-cluster-wide": "yes", "notify-keyspace-events": "KA"}).start()
         try:
             cls.cluster.create(replicas=1)
-            cls.cluster.wait_replicated()
+            cls.cluster.settle()
         except BaseException:
             cls.cluster.stop()
             raise

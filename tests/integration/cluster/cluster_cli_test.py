@@ -26,7 +26,7 @@ class ClusterCli:
         cls.first = cls.cluster.servers[0]
         try:
             cls.created = cls.cluster.create(replicas=1)
-            cls.cluster.wait_replicated()
+            cls.cluster.settle()
         except BaseException:
             cls.cluster.stop()
             raise

@@ -59,7 +59,7 @@ class AutomaticFormation(Forming):
         self.wait_formed()
         for primary, (replica,) in shards(first).items():
             self.assertNotEqual(primary.split(":")[0], replica.split(":")[0])
-        self.cluster.wait_replicated()
+        self.cluster.settle()
         self.assertIn("[OK] All 16384 slots covered.", self.cluster.cli("--cluster", "check", first.address))
         self.assertEqual("OK\n", self.cluster.cli("-c", "-p", first.port, "set", "k", "v"))
         wait_until(lambda: "form" not in (first.folder / "nodes.conf").read_text(), 30, "nodes.conf to drop the formation state")
@@ -113,7 +113,7 @@ class AutomaticFormation(Forming):
         first, *_ = self.start_from_dumps(["a", "b"], ["c", *sparse])
         self.wait_formed()
         self.assertLess(len(first.ask("CLUSTER", "SLOTS")), 10)
-        self.cluster.wait_replicated()
+        self.cluster.settle()
         self.assertEqual(["a\n", "b\n", "c\n"], [self.cluster.cli("-c", "-p", first.port, "get", key) for key in "abc"])
         self.assertEqual(2 * 1003, sum(server.ask("DBSIZE") for server in self.cluster.servers))
 
@@ -195,7 +195,7 @@ class AutomaticFormation(Forming):
         servers = self.start(self.addresses)
         self.wait_formed()
         self.cluster.cli("-c", "-p", servers[0].port, given="".join(f"set k{number} v\n" for number in range(30)))
-        self.cluster.wait_replicated()
+        self.cluster.settle()
         by_address = {server.address: server for server in servers}
         pairs = [(by_address[primary], by_address[replica]) for primary, (replica,) in shards(servers[0]).items()][:count]
         for primary, _ in pairs:

@@ -18,6 +18,7 @@ from data_paths.dataset import read_encodings  # noqa: E402
 from data_paths.paths import CLUSTER_PATHS, PATHS, aof_replay, atomic_migration, backup_and_restore, full_sync, restart  # noqa: E402
 from data_paths.trial import FEATURES, Trial  # noqa: E402
 from data_paths.values import declared_encodings  # noqa: E402
+from testbed import sized  # noqa: E402
 
 SEED = int(os.environ.get("SKEIN_SEED", 1))
 
@@ -70,7 +71,7 @@ def add_tests():
         EachPathWithExpiry.add([], [path], expires=True)
     Chains.add(["idle_timeout"], [atomic_migration], expires=True, features=["timeout"])
     Chains.add(["group"], [full_sync, aof_replay, backup_and_restore], expires=True, features=["group"])
-    for number in range(int(os.environ.get("SKEIN_CHAINS", 4))):
+    for number in range(int(os.environ.get("SKEIN_CHAINS", sized(1, 4)))):
         Chains.add([str(number)], random.choices(PATHS, k=random.randint(2, 3)), expires=random.random() < 0.7,
                    in_cluster=random.random() < 0.3)
     if os.environ.get("SKEIN_FEATURE_PAIRS"):

@@ -67,7 +67,7 @@ class SecretCase(unittest.TestCase):
         cluster = Cluster(**options)
         self.addCleanup(cluster.stop)
         cluster.start().create(replicas)
-        cluster.wait_replicated()
+        cluster.settle()
         return cluster
 
 

@@ -101,7 +101,7 @@ class MixedWithRedis(unittest.TestCase):
     def test_mixed_cluster_serves_clients_reshards_and_fails_over(self):
         with TlsCluster([SKEIN, REDIS, SKEIN, REDIS, SKEIN, REDIS]) as cluster:
             cluster.create()
-            cluster.wait_replicated()
+            cluster.settle()
             first, second = cluster.servers[:2]
             script = pathlib.Path(__file__).resolve().parents[1] / "clients" / "ioredis_session.js"
             files = " ".join(str(path) for path in usual().directives.values())
@@ -124,8 +124,7 @@ class MixedWithRedis(unittest.TestCase):
             first.kill()
             wait_until(lambda: not nodes(second)[gone]["slots"], 60, "the failover")
             first.start()
-            cluster.wait_agreed()
-            cluster.wait_replicated()
+            cluster.settle()
             self.assertEqual([b"%d" % number for number in range(2000)], [client.get(f"k{number}") for number in range(2000)])
 
 
@@ -163,7 +162,7 @@ class SwitchingToTls(unittest.TestCase):
         self.cluster = Cluster(**usual().directives)
         self.addCleanup(self.cluster.stop)
         self.cluster.start().create()
-        self.cluster.wait_replicated()
+        self.cluster.settle()
         self.servers = self.cluster.servers
 
     def test_tls_clients_get_tls_ports_and_plaintext_clients_get_plaintext_ports(self):

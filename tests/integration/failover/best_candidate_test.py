@@ -12,7 +12,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Cluster, Server, reference_binary, server_binary, wait_until  # noqa: E402
+from testbed import Cluster, Server, deep, reference_binary, server_binary, wait_until  # noqa: E402
 from testbed.clusters import nodes, own_id  # noqa: E402
 from testbed.node_views import shards_entry  # noqa: E402
 from testbed.replication import wait_caught_up  # noqa: E402
@@ -36,8 +36,7 @@ class ShardTest(unittest.TestCase):
             for member in self.cluster.servers[:-1]:
                 shard[-1].ask("CLUSTER", "MEET", member.host, member.port)
             wait_reply(shard[-1], f"CLUSTER REPLICATE {own_id(first)}", OK)
-        self.cluster.wait_agreed()
-        self.cluster.wait_replicated()
+        self.cluster.settle()
         self.write("old", *shard)
         return shard
 
@@ -56,6 +55,7 @@ class ShardTest(unittest.TestCase):
 
 
 class Elections(ShardTest):
+    @deep
     def test_a_replaced_primary_waits_for_its_successor(self):
         old, new = self.start([None, None])
         pause(old)

@@ -10,7 +10,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Cluster, Server, beyond_redis, server_binary, wait_until  # noqa: E402
+from testbed import Cluster, Server, beyond_redis, deep, server_binary, wait_until  # noqa: E402
 from testbed.clusters import info, own_id  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.replication import wait_caught_up, wait_link_up  # noqa: E402
@@ -154,12 +154,14 @@ class DatasetVersions(unittest.TestCase):
                 self.assertEqual(writes, "kNewerDataDiscarded" in findings(self.replica))
 
     @beyond_redis
+    @deep
     def test_a_sync_and_an_expiry_leave_the_recovery_open(self):
         self.restart_without_newest_replica()
         self.assertEqual("open", self.primary.info("everything")["recovery_state"])
         self.check_late_replica_wins()
 
     @beyond_redis
+    @deep
     def test_files_from_an_open_recovery_do_not_outrank_the_late_replica(self):
         self.restart_without_newest_replica()
         self.primary.ask("SAVE")

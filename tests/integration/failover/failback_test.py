@@ -23,7 +23,7 @@ class Failback(unittest.TestCase):
                    "repl-diskless-sync-delay": 0}
         self.cluster = self.enterContext(Cluster(hosts=hosts, **options))
         self.cluster.create()
-        self.cluster.wait_replicated()
+        self.cluster.settle()
         for primary, key in zip(self.cluster.servers, "bca"):
             with primary.connect() as client:
                 client.ask("SET", key, 1)
@@ -33,7 +33,7 @@ class Failback(unittest.TestCase):
     def restart(self, server):
         server.terminate()
         server.start()
-        self.cluster.wait_replicated()
+        self.cluster.settle()
 
     def test_a_rolling_restart_leaves_one_primary_on_each_host(self):
         servers = self.create()

@@ -13,7 +13,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Cluster, reference_binary, server_binary, wait_until  # noqa: E402
+from testbed import Cluster, deep, reference_binary, server_binary, settle, wait_until  # noqa: E402
 from testbed.clusters import nodes, own_id, unless_loading  # noqa: E402
 from testbed.replication import digest, offset, replica_offset, syncs, wait_link_up  # noqa: E402
 from testbed.writers import ClusterWriter  # noqa: E402
@@ -70,12 +70,8 @@ class Failovers:
 
     def whole(self):
         """All run and agree; every replica is where its primary is."""
-        self.cluster.wait_agreed(self.cluster.servers, timeout=40)
+        settle(self.cluster.servers, timeout=40)
         for replica, primary in self.pairs():
-            wait_link_up(replica, 30)
-            # By the bus, too: a vote for a replica that was started just now is lost where the voter has no link to it yet.
-            for voter in self.cluster.servers:
-                wait_until(lambda: nodes(voter)[own_id(replica)]["link"] == "connected", 30, "the links to the replica")
             wait_until(lambda: replica_offset(replica) == offset(primary) and digest(primary) == digest(replica), 30,
                        f"{replica.address} to hold what {primary.address} holds")
 
@@ -229,6 +225,7 @@ class AmongSkeins(Failovers, unittest.TestCase):
         self.assertIn("DB saved on disk", primary.log())
         self.assertEqual((full, partial + 1), syncs(replica))
 
+    @deep
     def test_shutdown(self):
         primary, replica = self.pair()
 
@@ -277,6 +274,7 @@ class AmongSkeins(Failovers, unittest.TestCase):
         primary.start()
         self.whole()
 
+    @deep
     def test_started_empty(self):
         primary, replica = self.pair()
         key = self.a_key_of(primary)

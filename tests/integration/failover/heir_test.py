@@ -12,7 +12,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Cluster, reference_binary, request_bytes, server_binary, wait_until  # noqa: E402
+from testbed import Cluster, deep, reference_binary, request_bytes, server_binary, wait_until  # noqa: E402
 from testbed.clusters import nodes, own_id  # noqa: E402
 from testbed.replication import wait_caught_up, wait_link_up  # noqa: E402
 
@@ -55,7 +55,7 @@ class LostData(unittest.TestCase):
         cluster = Cluster(binaries, **{"cluster-node-timeout": 2000, "repl-diskless-sync-delay": 0}, **options).start()
         self.addCleanup(cluster.stop)
         cluster.create()
-        cluster.wait_replicated()
+        cluster.settle()
         self.keys = [key_of(server) for server in cluster.servers[:3]]
         for key, server in zip(self.keys, cluster.servers):
             server.ask("SET", key, "kept")
@@ -77,6 +77,7 @@ class LostData(unittest.TestCase):
             self.assertIn(b"$4\r\nkept\r\n", [read(server, key) for server in owners], key)
         return owners
 
+    @deep
     def test_data_survives_when_most_primaries_restart_empty(self):
         cluster = self.make()
         self.restart_empty(cluster, 2)
@@ -112,6 +113,7 @@ class PrimaryChanges(unittest.TestCase):
             wait_link_up(server)
         return cluster, first, mine
 
+    @deep
     def test_replica_is_promoted_if_the_new_primary_fails_before_they_sync(self):
         cluster, first, (candidate, other) = self.make(3, 2)
         key = key_of(first)

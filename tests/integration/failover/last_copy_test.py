@@ -91,7 +91,7 @@ class LastCopy(unittest.TestCase):
     def test_without_seeds_it_waits_only_if_it_saves_nothing(self):
         cluster = self.enterContext(Cluster(cluster_node_timeout=600000, shutdown_timeout=600, repl_diskless_sync_delay=0))
         cluster.create()
-        cluster.wait_replicated()
+        cluster.settle()
         shard = find_shards(cluster.servers)[0]
         primary, replica = sorted(shard.servers, key=lambda server: server.info()["role"])
         primary.ask("SET", shard.tag, "before")

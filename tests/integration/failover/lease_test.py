@@ -113,7 +113,7 @@ class Meeting(unittest.TestCase):
             with self.subTest(others=others), Cluster([server_binary()] + [others] * 5, **{
                     "cluster-node-timeout": 5000, "repl-diskless-sync-delay": 0}) as cluster:
                 cluster.create(replicas=1)
-                cluster.wait_replicated()
+                cluster.settle()
                 self.assertNotIn("Writes are blocked", cluster.servers[0].log())
 
 

@@ -50,7 +50,7 @@ class RollbackToRedis(ClusterTest):
         def answers(server):
             key, seen = key_of(server), set()
             with server.connect() as client:
-                while not over.is_set():
+                while not over.wait(0.001):
                     seen.add(client.request("SET", key, "x"))
             return seen
 

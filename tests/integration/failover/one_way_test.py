@@ -27,7 +27,7 @@ class OutboundConnectionsBlocked(unittest.TestCase):
         options = {"protected-mode": "no", "repl-diskless-sync-delay": 0}
         with Cluster([server_binary()] + [peers] * 5, hosts=HOSTS, **options) as cluster:
             cluster.create()
-            cluster.wait_replicated()
+            cluster.settle()
             primary = cluster.servers[0]
             rule = ["OUTPUT", "-s", primary.host, "-p", "tcp", "--dport", str(primary.port + BUS_OFFSET), "-j", "DROP"]
 

@@ -12,7 +12,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Cluster, Server, beyond_redis, server_binary, wait_until  # noqa: E402
+from testbed import Cluster, Server, beyond_redis, deep, server_binary, wait_until  # noqa: E402
 from testbed.clusters import info, own_id  # noqa: E402
 from testbed.replication import digest, follow, wait_caught_up, wait_link_up  # noqa: E402
 from testbed.resp import Closed  # noqa: E402
@@ -89,7 +89,7 @@ class KilledPrimary(unittest.TestCase):
         options = OPTIONS | {"cluster-node-timeout": 15000, "save": "3600 1"}
         with Cluster(**options) as cluster:
             cluster.create(replicas=1)
-            cluster.wait_replicated()
+            cluster.settle()
             primary = next(server for server in cluster.servers if has_slot_of(server, "a"))
             replica = next(server for server in cluster.servers if primary_port(server) == str(primary.port))
             primary.ask("SET", "a", "saved")
@@ -113,10 +113,11 @@ class KilledPrimary(unittest.TestCase):
             self.assertIn("loaded older data than its replica", primary.log())
 
     @beyond_redis
+    @deep
     def test_a_replica_that_missed_a_restart_does_not_take_over_at_the_next(self):
         with Cluster(**OPTIONS | {"cluster-node-timeout": 60000}) as cluster:
             cluster.create(replicas=1)
-            cluster.wait_replicated()
+            cluster.settle()
             primary = next(server for server in cluster.servers if has_slot_of(server, "a"))
             replica = next(server for server in cluster.servers if primary_port(server) == str(primary.port))
             nodes_conf = primary.folder / "nodes.conf"
@@ -198,7 +199,7 @@ class WholeCluster(unittest.TestCase):
     def test_cluster_accepts_writes_long_before_the_node_timeout(self):
         with Cluster(**{"cluster-node-timeout": 600_000, "repl-diskless-sync-delay": 0, "save": ""}) as cluster:
             cluster.create(replicas=1)
-            cluster.wait_replicated()
+            cluster.settle()
             for by in (signal.SIGTERM, signal.SIGTERM, signal.SIGKILL):
                 self.restart_all(cluster, by)
                 for key in "abc":  # These keys belong to three different shards.
@@ -208,7 +209,7 @@ class WholeCluster(unittest.TestCase):
         """A full sync leaves an RDB file even if saving is disabled, so the replica restarts with more data than its primary."""
         with Cluster(**{"cluster-node-timeout": 600_000, "repl-diskless-sync-delay": 0, "save": ""}) as cluster:
             cluster.create(replicas=1)
-            cluster.wait_replicated()
+            cluster.settle()
             wait_until(lambda: self.was_written(cluster, "a"), 40, "a to be written")
             primary = next(server for server in cluster.servers if has_slot_of(server, "a"))
             replica = next(server for server in cluster.servers if primary_port(server) == str(primary.port))
@@ -222,7 +223,7 @@ class WholeCluster(unittest.TestCase):
         """The handover fails. A client that was paused for it must not get OK between the final save and the exit."""
         with Cluster(**OPTIONS | {"cluster-node-timeout": 15000, "save": "3600 1"}) as cluster:
             cluster.create(replicas=1)
-            cluster.wait_replicated()
+            cluster.settle()
             primary = next(server for server in cluster.servers if has_slot_of(server, "a"))
             replica = next(server for server in cluster.servers if primary_port(server) == str(primary.port))
             replica.signal(signal.SIGSTOP)

@@ -19,7 +19,7 @@ class RollingRestartTest(unittest.TestCase):
     def test_no_full_sync_and_no_lost_write(self):
         with Cluster(appendonly="yes") as cluster:
             cluster.create()
-            cluster.wait_replicated()
+            cluster.settle()
             writers = [ClusterWriter(cluster.servers, f"writer{number}").start() for number in range(3)]
             self.addCleanup(lambda: [writer.stop() for writer in writers])
             for server in cluster.servers:
@@ -27,8 +27,7 @@ class RollingRestartTest(unittest.TestCase):
                 before = {each: syncs(each)[0] for each in cluster.servers if each is not server}
                 self.assertEqual(server.terminate(), 0, server.log()[-2000:])
                 server.start()
-                cluster.wait_agreed()
-                cluster.wait_replicated()
+                cluster.settle()
                 self.assertEqual(syncs(server)[0], 0, f"{server.address} served a full sync after its restart")
                 after = {each: syncs(each)[0] for each in before}
                 self.assertEqual(before, after, f"restarting {server.address} caused a full sync\n{server.log()[-3000:]}")

@@ -8,7 +8,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Cluster, beyond_redis, wait_until  # noqa: E402
+from testbed import Cluster, beyond_redis, deep, wait_until  # noqa: E402
 from testbed.clusters import own_id  # noqa: E402
 from testbed.replication import wait_caught_up  # noqa: E402
 from testbed.shards import find_shards  # noqa: E402
@@ -24,7 +24,7 @@ class StalePrimary(unittest.TestCase):
             "loading-process-events-interval-bytes": 1024})
         self.addCleanup(self.cluster.stop)
         self.cluster.start().create(replicas=replicas)
-        self.cluster.wait_replicated()
+        self.cluster.settle()
         shard = find_shards(self.cluster.servers)[0]
         self.primary, *self.replicas = sorted(shard.servers, key=lambda server: server.info("replication")["role"])
         self.key = shard.tag
@@ -75,6 +75,7 @@ class StalePrimary(unittest.TestCase):
         self.assertEqual("2", self.served_value())
 
     @beyond_redis
+    @deep
     def test_an_empty_primary_waits_for_the_load_too(self):
         self.start_shard(2, node_timeout=15000)
         self.restart_shard(empty=True)
@@ -83,6 +84,7 @@ class StalePrimary(unittest.TestCase):
         self.assertEqual("2", self.served_value())
 
     @beyond_redis
+    @deep
     def test_service_resumes_when_the_loading_replica_is_stopped(self):
         self.start_shard(1)
         self.restart_shard()
@@ -91,6 +93,7 @@ class StalePrimary(unittest.TestCase):
         self.assertEqual("0", self.served_value())
 
     @beyond_redis
+    @deep
     def test_an_older_file_with_more_keys_is_not_waited_for(self):
         self.start_shard(1, node_timeout=60000)
         self.primary.ask("FLUSHDB")
@@ -125,6 +128,7 @@ class StalePrimary(unittest.TestCase):
         self.assertEqual(0, self.primary.ask("DBSIZE"))
 
     @beyond_redis
+    @deep
     def test_a_frozen_replica_takes_over_later_if_nothing_was_written(self):
         self.start_shard(1, node_timeout=60000)
         self.replicas[0].signal(signal.SIGSTOP)

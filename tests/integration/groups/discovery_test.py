@@ -76,10 +76,7 @@ def wait_open(group):
 
 class DiscoveryTest(unittest.TestCase):
     def start(self, **options):
-        """Starts a group. A healthy node may not have learned the others' discovery ports yet, so this waits for them."""
-        group = wait_open(self.enterContext(Group(**options)))
-        wait_until(lambda: all(len(ask(server, SENTINELS)) == len(group.servers) - 1 for server in group.servers))
-        return group
+        return self.enterContext(Group(**options))
 
     def subscribe(self, server, **options):
         client = self.enterContext(connect(server, **options))
@@ -97,7 +94,7 @@ class DiscoveryTest(unittest.TestCase):
 class StableGroup(DiscoveryTest):
     @classmethod
     def setUpClass(cls):
-        cls.group = wait_open(cls.enterClassContext(Group()))
+        cls.group = cls.enterClassContext(Group())
         cls.node = cls.group.primary
         for server in cls.group.servers:
             wait_until(lambda: [each["master-link-status"] for each in by_port(server, REPLICAS).values()] == ["ok"] * 2

@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """Tests cluster-replace-by-hostname on real servers. The simulator covers the other patterns of loss."""
 
-import contextlib
 import os
 import sys
 import unittest
@@ -11,13 +10,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from testbed import server_binary, wait_until  # noqa: E402
 from testbed.debian import run  # noqa: E402
 from testbed.groups import Group  # noqa: E402
-from testbed.resp import Closed  # noqa: E402
 from testbed.sync import pause, request, resume, wait_finding, wait_info, wait_log  # noqa: E402
-
-
-def is_empty(server):
-    with contextlib.suppress(Closed):  # A node closes its clients when its role changes.
-        return "db0" not in server.info()
 
 
 class Replacement(unittest.TestCase):
@@ -42,7 +35,7 @@ class Replacement(unittest.TestCase):
         resume(*replaced)
         for old in replaced:
             wait_log(old, "A new node has replaced this one")
-            wait_until(lambda old=old: is_empty(old), 30, "the data to be discarded")
+            wait_until(lambda old=old: "db0" not in old.info(), 30, "the data to be discarded")
             self.assertRegex(request(old, "SET", "key", "lost"), b"^-")
         self.assertEqual(b"kept", survivor.ask("GET", "key"))
 

@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """A short restart costs a group no full sync, and its nodes do not rewrite their AOFs together."""
 
-import contextlib
 import os
 import sys
 import time
@@ -12,7 +11,6 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from testbed import request_bytes, wait_until  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.groups import Group  # noqa: E402
-from testbed.resp import Closed  # noqa: E402
 from testbed.sync import pause, request, wait_reply  # noqa: E402
 
 MEGABYTE = 1 << 20
@@ -108,9 +106,8 @@ class Costs(unittest.TestCase):
         group = self.start()
 
         def all_have(key):
-            # The node refuses reads while it is fenced or loading, and closes its clients when it is demoted.
-            with contextlib.suppress(Closed):
-                return group.wait_healthy() and all(request(each, "EXISTS", key) == b":1\r\n" for each in group.servers)
+            # The node refuses reads while it is fenced or loading.
+            return group.wait_healthy() and all(request(each, "EXISTS", key) == b":1\r\n" for each in group.servers)
 
         for role in ("replica", "primary"):
             server = group.primary if role == "primary" else group.replicas[0]

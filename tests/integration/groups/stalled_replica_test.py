@@ -10,7 +10,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import wait_until  # noqa: E402
+from testbed import deep, wait_until  # noqa: E402
 from testbed.groups import Group  # noqa: E402
 from testbed.resp import request_bytes  # noqa: E402
 from testbed.sync import pause, resume, wait_finding, wait_info, wait_log  # noqa: E402
@@ -139,6 +139,7 @@ class BusyReplica(StallTest):
         self.assert_removes_nobody(("EVAL", script, 0, *union))
         self.assert_removes_nobody(("MULTI",), *[union] * int(self.primary.ask("GET", "calls")), ("EXEC",))
 
+    @deep
     def test_a_value_of_300_mb_removes_nobody(self):
         self.assert_removes_nobody(("SET", "key", b"x" * 300_000_000))
         self.assertEqual(300_000_000, self.group.replicas[0].ask("STRLEN", "key"))

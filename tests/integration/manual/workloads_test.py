@@ -11,12 +11,14 @@ BENCH = pathlib.Path(__file__).resolve().parents[2] / "bench"
 sys.path.insert(0, str(BENCH))
 
 from bench_servers import skein_binary  # noqa: E402
+from testbed import deep  # noqa: E402
 from workload_driver import Run, Same, Suite, WorkloadError, start_suite  # noqa: E402
 from workload_report import sorted_ratios  # noqa: E402
 from workload_table import SUITES, slow  # noqa: E402
 
 
 class Workloads(unittest.TestCase):
+    @deep
     def test_every_workload_runs_without_errors(self):
         done = subprocess.run([sys.executable, BENCH / "workloads.py", "--check", "--peers"], capture_output=True, text=True, check=False)
         self.assertEqual(0, done.returncode, done.stdout + done.stderr)

@@ -188,8 +188,7 @@ class InACluster(LocalFaults, NetworkFaults, AdviceTest):
         self.servers = cluster.start().servers
         cluster.cli(*(usual().cli_words if "tls_cluster" in options else []), "--cluster", "create", *map(peer_address, self.servers),
                     "--cluster-replicas", 1, "--cluster-yes")
-        cluster.wait_agreed()
-        cluster.wait_replicated()
+        cluster.settle()
         self.wait_cured()
 
 

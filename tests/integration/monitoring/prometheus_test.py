@@ -104,7 +104,7 @@ class Prometheus(DaemonTest):
         debian_packages("prometheus", "prometheus-redis-exporter")
         cls.cluster = cls.enterClassContext(Cluster(password="secret", appendonly="yes", sync_replication="yes", repl_diskless_sync_delay=0))
         cls.cluster.create()
-        cls.cluster.wait_replicated()
+        cls.cluster.settle()
         cls.ports = {server: open_metrics_port(server) for server in cls.cluster.servers}
         cls.primary = cls.cluster.servers[0]
         for words in (("SET", "b", 1, "EX", 10_000), ("GET", "b"), ("GET", "f"), ("LPUSH", "b", 1), ("GET", "a")):

@@ -13,7 +13,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from hardening import needs_beyond_glibc  # noqa: E402
-from testbed import Server, server_binary  # noqa: E402
+from testbed import Server, deep, server_binary  # noqa: E402
 from testbed.debian import portable_build, run  # noqa: E402
 from testbed.manual import script_of  # noqa: E402
 from testbed.resp import texts  # noqa: E402
@@ -33,6 +33,7 @@ class Packages(unittest.TestCase):
         for package in cls.packages:
             run("dpkg-deb", "--extract", package, cls.root)
 
+    @deep
     def test_lintian_has_no_error_and_no_warning(self):
         self.assertEqual(["skein-as-redis", "skein-sentinel", "skein-server", "skein-tools"], [each.stem for each in self.packages])
         run("lintian", "--allow-root", "--fail-on", "error,warning", *self.packages)

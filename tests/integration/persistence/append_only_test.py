@@ -17,13 +17,13 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from diffing.commands import GROUPS, random_command  # noqa: E402
-from testbed import Connection, Server, beyond_redis, reference_binary, wait_until  # noqa: E402
+from testbed import Connection, Server, beyond_redis, reference_binary, sized, wait_until  # noqa: E402
 from testbed.checksums import crc64  # noqa: E402
 from testbed.clusters import info  # noqa: E402
 from testbed.replication import contents, difference, link_is_up, syncs, wait_same_data  # noqa: E402
 from testbed.resp import Closed, request_bytes  # noqa: E402
 
-TRIALS = int(os.environ.get("SKEIN_KILL_TRIALS", "5"))
+TRIALS = int(os.environ.get("SKEIN_KILL_TRIALS", sized(2, 5)))
 DATA = ("strings", "hashes", "sets", "lists", "zsets", "streams", "bitmaps", "hyperloglogs", "geo", "keys")
 
 

@@ -14,7 +14,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Server, reference_binary, server_binary, wait_until  # noqa: E402
+from testbed import Server, deep, reference_binary, server_binary, wait_until  # noqa: E402
 from testbed.backups import encode_commands, fill_stream, load_balancer, run_tool, stream_state  # noqa: E402
 from testbed.common_data import LIBRARY, fill_common, read_key  # noqa: E402
 from testbed.migration import MigrationTest, Router, digest, fill  # noqa: E402
@@ -63,6 +63,7 @@ class Backups(MigrationTest):
 
 
 class RoundTrips(Backups):
+    @deep
     def test_three_shards_into_five_with_constant_memory(self):
         self.start(replicas=0, cluster_node_timeout=60_000)
         old = self.source

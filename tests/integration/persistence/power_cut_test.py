@@ -17,12 +17,12 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from append_only_test import Counter  # noqa: E402
 from power.disk_model import Disk, write_folder  # noqa: E402
-from testbed import Server, wait_until  # noqa: E402
+from testbed import Server, sized, wait_until  # noqa: E402
 from testbed.ports import free_port  # noqa: E402
 from testbed.replication import follow  # noqa: E402
 
 RECORDER = os.environ.get("SKEIN_DISK_RECORDER")
-TRIALS = int(os.environ.get("SKEIN_KILL_TRIALS", "5"))
+TRIALS = int(os.environ.get("SKEIN_KILL_TRIALS", sized(2, 5)))
 DISKS = 4  # Each trial checks this many possible disk states.
 EVERYSEC_LOSES = 2.0
 

@@ -18,7 +18,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Server, reference_binary, wait_until  # noqa: E402
+from testbed import Server, reference_binary, sized, wait_until  # noqa: E402
 from testbed.backups import run_tool  # noqa: E402
 from testbed.clusters import own_id  # noqa: E402
 from testbed.migration import MigrationTest, Router, own_slots  # noqa: E402
@@ -27,7 +27,7 @@ from testbed.resp import texts  # noqa: E402
 from testbed.writers import slot_of  # noqa: E402
 
 SEED = int(os.environ.get("SKEIN_SEED", "1"))
-DIRECTORIES = int(os.environ.get("SKEIN_DIRECTORIES", "25"))
+DIRECTORIES = int(os.environ.get("SKEIN_DIRECTORIES", sized(8, 25)))
 SLOTS = {f"key:{i}": slot_of(b"key:%d" % i) for i in range(450)}
 DUMP_NAMES = ("{}.rdb", "{}.rdb", "dump.rdb.{}", "{}.rdb.bak", "copy ({})", "{}/dump.rdb", "hosts/{}/var/lib/redis/dump.rdb")
 AOF_NAMES = ("{}", "{}/appendonlydir")

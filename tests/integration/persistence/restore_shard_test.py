@@ -38,7 +38,7 @@ class LostShard(WithFolder):
         cluster = self.enterContext(Cluster(repl_diskless_sync_delay=0, cluster_node_timeout=2000, **options))
         self.addCleanup(lambda: [server.kill() for server in cluster.servers])
         cluster.create()
-        cluster.wait_replicated()
+        cluster.settle()
         lost = next(shard.servers for shard in find_shards(cluster.servers) if shard.servers[0] is cluster.servers[0])
         survivor = cluster.servers[1]
         cluster.options["cluster-seeds"] = [server.address for server in cluster.servers]

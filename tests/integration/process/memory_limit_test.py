@@ -11,7 +11,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Connection, Server, beyond_redis, reference_binary, request_bytes, server_binary, wait_until  # noqa: E402
+from testbed import Connection, Server, beyond_redis, deep, reference_binary, request_bytes, server_binary, wait_until  # noqa: E402
 from testbed.replication import follow, link_is_up, offset, server_of, wait_caught_up, wait_same_data  # noqa: E402
 
 MIB = 1024 * 1024
@@ -246,6 +246,7 @@ class Evictions(MemoryTest):
         self.assertGreater(len(gone), count // 10)
         return sum(number % 2 for number in gone) / len(gone)
 
+    @deep
     def test_the_unused_go_first_no_worse_than_from_redis(self):
         for policy in ("allkeys-lru", "allkeys-lfu"):
             ours, theirs = (self.lost_share(server, policy) for server in self.both())

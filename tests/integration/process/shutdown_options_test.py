@@ -48,8 +48,7 @@ class WithReplicas(MigrationTest):
         self.assertTrue(is_primary(replica), primary.log()[-1500:])
         self.assertEqual(b"last", replica.ask("GET", key))
         primary.start()
-        self.cluster.wait_replicated()
-        self.cluster.wait_agreed()
+        self.cluster.settle()
 
     def test_failover_promotes_the_replica(self):
         first, second, third = self.primaries

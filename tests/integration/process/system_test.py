@@ -116,7 +116,7 @@ class SeccompFilter(SystemTest):
     def test_a_cluster(self):
         with Cluster(prefix=under(*DEBIANS_UNIT), repl_diskless_sync_delay=0) as cluster:
             cluster.create()
-            cluster.wait_replicated()
+            cluster.settle()
             self.assertEqual(0, cluster.servers[0].terminate())
             self.assertEqual(5, len(cluster.alive()))
 

@@ -15,10 +15,10 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from diffing.commands import GROUPS, random_command  # noqa: E402
 from diffing.redis8 import DATA_ROWS  # noqa: E402
 from diffing.streams import STREAM_KEYS  # noqa: E402
-from testbed import wait_until  # noqa: E402
+from testbed import sized, wait_until  # noqa: E402
 from testbed.replication import follow, makes_minus_zero, server_of  # noqa: E402
 
-COUNT = int(os.environ.get("SKEIN_WRITES", 1500))
+COUNT = int(os.environ.get("SKEIN_WRITES", sized(500, 1500)))
 SEED = int(os.environ.get("SKEIN_SEED", 1))
 TYPES = ("strings", "hashes", "sets", "lists", "zsets", "streams", "bitmaps", "hyperloglogs", "geo", "sort")
 

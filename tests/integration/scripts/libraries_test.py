@@ -183,7 +183,7 @@ class AfterFailover(ClusterTest):
     replicas = 1
 
     def replace_primaries(self):
-        self.cluster.wait_replicated()
+        self.cluster.settle()
         for replica in [server for server in self.servers if server.info("replication")["role"] == "slave"]:
             replica.ask("CLUSTER", "FAILOVER")
             wait_until(lambda replica=replica: replica.info("replication")["role"] == "master", 20, "the promotion")

@@ -8,7 +8,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Cluster, Server, request_bytes, wait_until  # noqa: E402
+from testbed import Cluster, Server, deep, request_bytes, wait_until  # noqa: E402
 from testbed.clusters import nodes, own_id  # noqa: E402
 from testbed.replication import follow, syncs, wait_caught_up  # noqa: E402
 from testbed.sync import has_input  # noqa: E402
@@ -187,7 +187,7 @@ class InACluster(WithScripts):
     def setUp(self):
         self.cluster = self.enterContext(Cluster(**{"cluster-node-timeout": 2000, "repl-diskless-sync-delay": 0, "busy-reply-threshold": 500}))
         self.cluster.create()
-        self.cluster.wait_replicated()
+        self.cluster.settle()
         self.primary = self.cluster.servers[0]  # This node owns the key "b".
         self.id = own_id(self.primary)
         self.replica = next(server for server in self.cluster.servers if nodes(server)[own_id(server)]["master"] == self.id)
@@ -206,6 +206,7 @@ class InACluster(WithScripts):
         wait_caught_up(self.primary, self.replica)
         self.assertEqual(1, self.replica.ask("DBSIZE"))
 
+    @deep
     def test_long_transaction_of_short_scripts_causes_no_failover(self):
         short = ("local function now() local t = redis.call('time') return t[1] + t[2] / 1e6 end "
                  "local last = now() + 0.005 repeat until now() > last return redis.call('incr', KEYS[1])")
@@ -237,6 +238,7 @@ class InACluster(WithScripts):
         taker.ask("CLUSTER", "SETSLOT", 3300, "NODE", own_id(taker))
         self.assertEqual(b"", client.read_until_closed())
 
+    @deep
     def test_script_completes_even_if_the_cluster_goes_down(self):
         script = "redis.call('incr', KEYS[1]) " + UNTIL + "return redis.call('incr', KEYS[1])"
         self.begin(self.primary, ("EVAL", script, 1, "b", time.time() + SECONDS))
@@ -247,6 +249,7 @@ class InACluster(WithScripts):
         self.assertIn("cluster_state:fail", self.primary.ask_text("CLUSTER", "INFO"))
         self.assertIn("calls=2,", self.primary.info("commandstats")["cmdstat_incr"])
 
+    @deep
     def test_a_replica_answers_a_slow_script(self):
         with self.replica.connect() as client:
             client.ask("READONLY")

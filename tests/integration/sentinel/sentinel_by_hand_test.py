@@ -12,7 +12,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from sentinel_test import OURS, STOCK, Watched  # noqa: E402
-from testbed import wait_until  # noqa: E402
+from testbed import deep, wait_until  # noqa: E402
 from testbed.resp import parse_reply  # noqa: E402
 
 WRITES = 20
@@ -130,6 +130,7 @@ class ManualPromotion(Watched, unittest.TestCase):
                    "the finding to clear")
 
 
+@deep
 class ManualPromotionWithRedisServers(ManualPromotion):
     servers = STOCK
 

@@ -10,7 +10,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from sentinel_test import OURS, STOCK, Watched  # noqa: E402
-from testbed import request_bytes, wait_until  # noqa: E402
+from testbed import deep, request_bytes, wait_until  # noqa: E402
 
 # These timeouts are so long that no Sentinel marks the primary as down for missed PINGs during a test.
 NEVER_DOWN = "sentinel down-after-milliseconds shop 600000\nsentinel failover-timeout shop 60000\n"
@@ -152,6 +152,7 @@ class UnderRedisSentinels(HandsOver, unittest.TestCase):
     sentinels_of = [STOCK] * 3
 
 
+@deep
 class UnderMixedSentinels(HandsOver, unittest.TestCase):
     sentinels_of = [OURS, STOCK, OURS]
 

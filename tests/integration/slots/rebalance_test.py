@@ -14,7 +14,7 @@ import redis
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import request_bytes, wait_until  # noqa: E402
+from testbed import deep, request_bytes, wait_until  # noqa: E402
 from testbed.clusters import nodes, own_id  # noqa: E402
 from testbed.common_data import LIBRARY  # noqa: E402
 from testbed.findings import findings  # noqa: E402
@@ -99,6 +99,7 @@ class Rebalancing(MigrationTest):
 
 
 class GrowAndShrink(Rebalancing):
+    @deep
     def test_three_shards_to_five_and_back(self):
         self.start()
         for primary in self.primaries:

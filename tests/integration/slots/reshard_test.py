@@ -20,7 +20,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from redis.cluster import ClusterNode, RedisCluster  # noqa: E402
 from redis.exceptions import RedisError  # noqa: E402
 
-from testbed import Cluster, Server, reference_binary, run_redis_cli, server_binary, wait_until  # noqa: E402
+from testbed import Cluster, Server, deep, reference_binary, run_redis_cli, server_binary, wait_until  # noqa: E402
 from testbed.clusters import info, nodes, own_id  # noqa: E402
 from testbed.slots import slot_of, tag_of_slot  # noqa: E402
 from testbed.waiting import patience  # noqa: E402
@@ -78,7 +78,7 @@ class Writer:
 
     def _run(self):
         number = 0
-        while not self._stop.is_set():
+        while not self._stop.wait(0.001):  # The delay only saves CPU time.
             name = f"counter:{number % 400}"
             number += 1
             try:
@@ -337,6 +337,7 @@ class AmongSkeinNodes(Moves, unittest.TestCase):
     replicas = 1
 
 
+@deep
 class AmongBothKinds(Moves, unittest.TestCase):
     """From Skein to redis, from redis to Skein, and Skein to Skein, each with a replica of the other kind."""
 

@@ -122,8 +122,7 @@ class Upgrades(SyncTest):
         self.assertEqual(0, server.terminate())
         server.binary = server_binary()
         server.start()
-        self.cluster.wait_agreed()
-        self.cluster.wait_replicated()
+        self.cluster.settle()
 
     def upgrade_from(self, binary):
         self.launch([binary] * 4, save=[3600, 1], **WITHOUT_NEW_DIRECTIVES)
@@ -205,7 +204,7 @@ class Membership(SyncTest):
                 added.append(self.cluster.launch().wait_ready())
                 self.cluster.cli("--cluster", "add-node", added[-1].address, self.primary.address, *role)
                 self.cluster.wait_agreed()
-            self.cluster.wait_replicated()
+            self.cluster.settle()
             self.reshard(self.primary, added[0])
             wait_until(lambda: healthy_roles(added, True), 30, "the new shard to be in sync")
             self.assertEqual(2, added[0].ask("INCR", moving))

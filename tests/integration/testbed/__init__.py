@@ -5,8 +5,9 @@ from .clusters import Cluster
 from .ports import free_port, free_ports
 from .reference import beyond_redis
 from .resp import Connection, parse_reply, request_bytes
-from .runner import report_skip
+from .runner import deep, report_skip, sized
 from .servers import Server, reference_binary, server_binary
+from .settling import settle
 from .waiting import wait_until
 
 __all__ = [
@@ -14,6 +15,7 @@ __all__ = [
     "Connection",
     "Server",
     "beyond_redis",
+    "deep",
     "free_port",
     "free_ports",
     "parse_reply",
@@ -23,5 +25,7 @@ __all__ = [
     "request_bytes",
     "run_redis_cli",
     "server_binary",
+    "settle",
+    "sized",
     "wait_until",
 ]

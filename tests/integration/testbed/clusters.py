@@ -5,6 +5,7 @@ import contextlib
 from .cli import redis_cli
 from .ports import free_ports
 from .servers import Server, server_binary
+from .settling import settle
 from .waiting import wait_until
 
 # Longer than a busy machine lets a process wait. Tests in which somebody is to fail say a shorter one.
@@ -54,6 +55,10 @@ class Cluster:
 
     def alive(self):
         return [server for server in self.servers if server.running()]
+
+    def settle(self, timeout=30):
+        """Passes the barrier of settling.py with the running nodes."""
+        settle(self.alive(), timeout)
 
     def wait_agreed(self, servers=None, timeout=30):
         """Until these nodes, all by default, say ok and have one view of slots, roles and members."""
@@ -110,8 +115,9 @@ def view(server):
 def have_agreed(servers):
     """Whether these nodes say ok and have one view. A replica that takes its primary's data answers nothing for that long."""
     def judge():
-        views = [view(server) for server in servers]
-        return all(info(server)["cluster_state"] == "ok" for server in servers) and all(v == views[0] for v in views)
+        views = map(view, servers)
+        first = next(views, None)
+        return all(each == first for each in views) and all(info(server)["cluster_state"] == "ok" for server in servers)
 
     return unless_loading(judge)
 

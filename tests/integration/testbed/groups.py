@@ -1,10 +1,8 @@
 """Replica groups on loopback, which form from their seeds."""
 
-import contextlib
-
 from .ports import free_port
-from .resp import Closed
 from .servers import Server
+from .settling import settle
 from .sync import pause
 from .waiting import wait_until
 
@@ -55,8 +53,14 @@ class Group:
             server.launch()
         for server in self.servers:
             server.wait_ready()
-        self.wait_healthy()
+        self.settle()
         return self
+
+    def settle(self):
+        """Passes the barrier of settling.py with the running nodes, and then acts like wait_healthy."""
+        self.wait_healthy()
+        settle([server for server in self.servers if server.running()])
+        return self.wait_healthy()
 
     def wait_healthy(self, without=()):
         """Waits until the running data nodes are one primary and its in-sync replicas.
@@ -67,14 +71,14 @@ class Group:
         data = [server for server in running if server in self.data_nodes]
 
         def find_primary():
-            with contextlib.suppress(Closed):
-                infos = {server: server.info() for server in running}
-                primaries = [server for server in data if infos[server]["group_role"] == "primary"]
-                if len(primaries) != 1 or any(info["ready"] != "1" for info in infos.values()):
-                    return None
-                info = infos[primaries[0]]
-                has_voters = int(info.get("sync_acceptors", 0)) >= min(len(running), 3)
-                return has_voters and info.get("sync_replicas_in_sync") == str(len(data) - 1) and primaries[0]
+            infos = {server: server.info() for server in running}
+            primaries = [server for server in data if infos[server]["group_role"] == "primary"]
+            if len(primaries) != 1 or any(info["ready"] != "1" for info in infos.values()):
+                return None
+            info = infos[primaries[0]]
+            has_voters = int(info.get("sync_acceptors", 0)) >= min(len(running), 3)
+            share_record = all(infos[server].get("sync_record") == info.get("sync_record") for server in data)
+            return has_voters and share_record and info.get("sync_replicas_in_sync") == str(len(data) - 1) and primaries[0]
 
         self.primary = wait_until(find_primary, 30, "a primary with all replicas in sync")
         self.replicas = [server for server in data if server is not self.primary]

@@ -129,8 +129,7 @@ class MigrationTest(unittest.TestCase):
         self.primaries = self.servers[:shards]
         self.source, self.target = self.primaries[:2]
         wait_until(lambda: all(len(shard.servers) == 1 + replicas for shard in find_shards(self.servers)), 30, "all replicas")
-        cluster.wait_replicated()
-        cluster.wait_agreed()
+        cluster.settle()
         self.replica_of = {shard.servers[0]: shard.servers[-1] for shard in find_shards(self.servers)}
         return cluster
 

@@ -7,7 +7,7 @@ in turn).
 
 import socket
 
-from .waiting import patience
+from .waiting import Closed, patience
 
 AGGREGATES = {b"*": 1, b"~": 1, b">": 1, b"%": 2, b"|": 2}
 BLOBS = (b"$", b"!", b"=")
@@ -90,14 +90,6 @@ def _parse(data, start, inside=False):
     if kind == b":":
         return (name, int(head)), after
     return (name, None if kind == b"_" else head), after
-
-
-class Closed(Exception):
-    """The server closed the connection; `rest` is what came before that and was no whole reply."""
-
-    def __init__(self, rest=b""):
-        super().__init__(f"connection closed after {rest!r}")
-        self.rest = rest
 
 
 class Connection:

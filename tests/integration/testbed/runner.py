@@ -1,9 +1,23 @@
-"""Configures unittest for every test that imports the testbed: skips are printed, and a file can be run in shards."""
+"""Configures unittest for every test that imports the testbed: skips are printed, and a file can be run in shards or in a short form."""
 
 import itertools
 import os
 import sys
 import unittest
+
+# scripts/test.sh sets this for the quick level and for CI. `scripts/test-deep.sh long` runs everything without it.
+IS_SHORT = bool(os.environ.get("SKEIN_SHORT"))
+
+
+def deep(test):
+    """Leaves a test method or class out of short runs. The subclasses of a class are not affected."""
+    test.is_deep = True
+    return test
+
+
+def sized(short, full):
+    """Returns the size or number of repetitions for this run."""
+    return short if IS_SHORT else full
 
 
 def report_skip(name, reason):
@@ -28,5 +42,16 @@ def select_shard(loader, shard, shards):
     loader.loadTestsFromTestCase = load_own
 
 
+def omit_deep_tests(loader):
+    find = loader.getTestCaseNames
+
+    def find_short(test_class):
+        return [] if "is_deep" in vars(test_class) else [name for name in find(test_class) if not hasattr(getattr(test_class, name), "is_deep")]
+
+    loader.getTestCaseNames = find_short
+
+
+if IS_SHORT:
+    omit_deep_tests(unittest.defaultTestLoader)
 unittest.TextTestRunner.resultclass = SkipReportingResult
 select_shard(unittest.defaultTestLoader, *map(int, os.environ.get("SKEIN_SHARD", "1/1").split("/")))

@@ -10,7 +10,7 @@ import subprocess
 import tempfile
 
 from .ports import free_port
-from .resp import Closed, Connection
+from .resp import Connection
 from .waiting import patience, wait_until
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[3]
@@ -91,12 +91,9 @@ class Server:
     def _answers(self):
         if self.process.poll() is not None:
             raise AssertionError(f"{self.binary} ended with {self.process.returncode}:\n{self.log()}")
-        try:
-            with Connection(self.port, self.host, timeout=2, tls=self.tls) as connection:
-                reply = connection.request("PING")
-                return not reply.startswith(b"-LOADING") and reply
-        except Closed:
-            return None
+        with Connection(self.port, self.host, timeout=2, tls=self.tls) as connection:
+            reply = connection.request("PING")
+            return not reply.startswith(b"-LOADING") and reply
 
     def connect(self, timeout=None):
         """A client, let in by password where there is one."""

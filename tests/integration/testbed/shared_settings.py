@@ -60,8 +60,7 @@ def sharing_cluster(count=3, replicas=0, **options):
     try:
         for server in cluster.start().servers:
             wait_info(server, ready=1)
-        cluster.wait_agreed()
-        cluster.wait_replicated()
+        cluster.settle()
         wait_enabled(cluster.servers)
         cluster.servers.sort(key=lambda server: server.info()["role"])
         yield cluster

@@ -40,14 +40,8 @@ def configure(servers, name, value):
 
 
 def wait_info(server, **fields):
-    def matches():
-        try:
-            return {name: str(value) for name, value in fields.items()}.items() <= server.info().items()
-        except Closed:
-            if "group-name" not in server.options:  # A node of a group closes its clients when it is demoted.
-                raise
-
-    wait_until(matches, 30, f"{fields} at {server.address}")
+    wanted = {name: str(value) for name, value in fields.items()}
+    wait_until(lambda: wanted.items() <= server.info().items(), 30, f"{fields} at {server.address}")
 
 
 def wait_finding(server, name):
@@ -137,8 +131,7 @@ class SyncTest(unittest.TestCase):
         for one, other in itertools.combinations(self.servers, 2):
             one.ask("CLUSTER", "MEET", other.host, other.port, *([bus_ports[other]] if bus_ports else []))
         self.replicate(self.replica, self.primary)
-        self.cluster.wait_agreed()
-        self.cluster.wait_replicated()
+        self.cluster.settle()
 
     def start(self, voters=0, **options):
         """Starts a shard with its replica in sync. It can fail over automatically only with two more voters."""
@@ -167,7 +160,7 @@ class SyncTest(unittest.TestCase):
         self.wait_all_in_sync()
 
     def wait_all_in_sync(self):
-        self.cluster.wait_agreed()
+        self.cluster.settle()
         shards = find_shards(self.servers)
         wait_until(lambda: all(healthy_roles(shard.servers, True) for shard in shards), 30, "every replica to be in sync")
 

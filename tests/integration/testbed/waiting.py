@@ -4,6 +4,14 @@ import os
 import time
 
 
+class Closed(Exception):
+    """The server closed the connection; `rest` is what came before that and was no whole reply."""
+
+    def __init__(self, rest=b""):
+        super().__init__(f"connection closed after {rest!r}")
+        self.rest = rest
+
+
 def patience(timeout):
     """How long to wait for what takes `timeout` seconds at most with an ordinary build."""
     return timeout * float(os.environ.get("SKEIN_SLOWNESS", "1"))
@@ -12,7 +20,7 @@ def patience(timeout):
 def wait_until(fact, timeout=15.0, what=None):
     """Asks `fact` again and again until it gives something true, and returns that.
 
-    An OSError inside counts as "not yet": what is waited for often is a server coming up.
+    A failed or closed connection counts as "not yet", because the server may be starting or changing its role.
     """
     timeout = patience(timeout)
     deadline = time.monotonic() + timeout
@@ -24,7 +32,7 @@ def wait_until(fact, timeout=15.0, what=None):
             if answer:
                 return answer
             last_error = None
-        except OSError as error:
+        except (OSError, Closed) as error:
             last_error = error
         if time.monotonic() > deadline:
             subject = what or getattr(fact, "__name__", "the fact")

@@ -42,7 +42,7 @@ class ClusterWriter:
 
     def _run(self):
         number = 0
-        while not self._stop.is_set() and self.failure is None:
+        while not self._stop.wait(0.002) and self.failure is None:  # The delay only saves CPU time.
             self._write(*self._nth(number))
             number += 1
 
