@@ -198,14 +198,13 @@ class InBrowser(MigrationTest):
         lists = ([finding("kOther"), finding("kDisk", name="kOtherNodeFault", cure="quoted"), finding("kLag", caused_by=1)],
                  [finding("kDisk"), finding("kAof", caused_by=0)],
                  [finding("kAof"), finding("kDown", "critical", 0)],  # This node does not know the root cause.
-                 [finding("kDisk"), finding("kLag", "notice", 99)],  # This one knows it, and lags for another reason.
-                 [{"name": name, "severity": "notice", "text": "", "cure": "old"} for name in ("kLag", "kKeptCopies")])  # Skein 0.1.0.
+                 [finding("kDisk"), finding("kLag", "notice", 99)])  # This one knows it, and lags for another reason.
         for node, findings in zip(status["nodes"], lists):
             node["summary"]["findings"] = findings
         self.open(self.enterContext(Server()), status)
         self.wait_text("#verdict", r"Needs action nowdisk\. 1 other problem\.")
         shown = self.call("evaluate", "[...document.querySelectorAll('#findings li')].map(li => [...li.querySelectorAll('[title], .fix')].map(e => e.textContent))")
-        self.assertEqual([["disk", "Fix: fix kDisk", "down", "lag", "aof"], ["other", "Fix: fix kOther"], ["lag", "Fix: fix kLag"], ["Kept copies", "Fix: old"]], shown)
+        self.assertEqual([["disk", "Fix: fix kDisk", "down", "lag", "aof"], ["other", "Fix: fix kOther"], ["lag", "Fix: fix kLag"]], shown)
 
     def test_hosts_and_zones_are_judged_separately(self):
         status = made_up_status(3, 3)
@@ -240,7 +239,7 @@ class InBrowser(MigrationTest):
         status["failovers"] = [{"unix_ms": 0, "primary": HOSTILE, "former": HOSTILE}]
         status["nodes"][1]["problem"] = HOSTILE
         status["nodes"][0] |= dict.fromkeys(("address", "hostname", "host"), HOSTILE)
-        status["nodes"][0]["summary"] |= {"readiness": HOSTILE, "findings": [dict.fromkeys(("name", "title", "severity", "text", "cure"), HOSTILE)],
+        status["nodes"][0]["summary"] |= {"readiness": HOSTILE, "findings": [dict.fromkeys(("name", "key", "title", "severity", "text", "cure"), HOSTILE)],
                                           "migration": dict.fromkeys(("slots", "target", "state"), HOSTILE)}
         self.open(self.enterContext(Server()), status)
         for section in "#source", "#map", "#activity", "#findings", "#hosts", "#failovers":

@@ -1,8 +1,7 @@
 // The types of /status.json, and the conclusions that the dashboard draws from it. Nothing here uses the DOM.
 
 /**
- * @typedef {{name: string, severity: string, text: string, cure: string, title?: string, key?: string, caused_by?: number | null}} Finding
- *   Skein 0.1.0 sends none of the optional fields.
+ * @typedef {{name: string, severity: string, text: string, cure: string, title: string, key: string, caused_by: number | null}} Finding
  * @typedef {{node: ClusterNode, finding: Finding, key: string, cause: string}} Report One node's finding, and the key of its root cause.
  * @typedef {{address: string, online: boolean, lag_bytes: number, lag_seconds: number}} ReplicaLink
  * @typedef {{operation: string, state: string, moved: number, total: number, seconds_left: number, message: string}} Run
@@ -116,10 +115,8 @@ function bySeverity(a, b) {
 
 /** @param {Status} status @returns {Report[]} */
 function collectReports(status) {
-  /** @param {Finding} finding */
-  const keyOf = ({key, name}) => key ?? name;
   const reports = status.nodes.flatMap(node => (freshSummary(status, node)?.findings ?? []).map((finding, index, all) =>
-    ({node, finding, key: keyOf(finding), cause: keyOf(all[finding.caused_by ?? index] ?? finding)})));
+    ({node, finding, key: finding.key, cause: (all[finding.caused_by ?? index] ?? finding).key})));
   // If one node's cause is a consequence on another node, it moves under that node's cause. It stays if its own node
   // knows that cause too, and so has found the two unrelated.
   const deeperCauses = new Map(reports.filter(({key, cause}) => key !== cause).map(({key, cause}) => [key, cause]));
@@ -134,12 +131,12 @@ function collectReports(status) {
 
 /** Merges reports that have one key. Nodes word a problem differently, so only one node's texts are kept. @param {Report[]} reports */
 function mergeReports(reports) {
-  const best = reports.find(({finding}) => finding.title && finding.name !== 'kOtherNodeFault') ?? reports[0];
+  const best = reports.find(({finding}) => finding.name !== 'kOtherNodeFault') ?? reports[0];
   const own = reports.filter(({node}) => node === best.node).map(({finding}) => finding);
   const {name, title} = best.finding;
   return {
     name,
-    title: title ?? String(name).replace(/^k/, '').replace(/\B[A-Z]/g, letter => ` ${letter.toLowerCase()}`),
+    title,
     severity: reports.map(({finding}) => finding).sort(bySeverity)[0].severity,
     texts: own.map(({text}) => text),
     cures: [...new Set(own.map(({cure}) => cure))],
