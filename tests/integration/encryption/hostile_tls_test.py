@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Tests that malicious peers can use only bounded resources on a TLS port, and that other clients are still served.
 
-SKEIN_TLS_PEERS sets the number of concurrent peers (default 700). tests/bench/tls.py measures how long they block the event loop.
+SKEIN_TLS_PEERS sets the number of concurrent peers (default 700).
 """
 
 import contextlib
