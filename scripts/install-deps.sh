@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Makes sure that Skein's dependencies are present. Anything that is already installed in a sufficient version is used.
-# With apt and root or sudo, the script installs the rest, and neither starts nor enables Redis. Otherwise it lists
-# everything that is missing or too old, and fails. It checks the toolchain first, but never installs it.
+# Installs the Debian packages that Skein needs and that are missing or too old. That takes root or sudo, and neither
+# starts nor enables Redis. On a system without apt, the script only lists the packages, and the build reports what is
+# missing. It checks the toolchain first, but never installs it.
 #
 #   scripts/install-deps.sh build         to build the server, plus redis-cli
 #   scripts/install-deps.sh package       the same, and to make Debian packages
@@ -18,83 +18,56 @@ all      Node.js  26   node --version
 all      npm      -    npm --version
 "
 
-# Columns: level, Debian package, minimum version, and the probe_ function (with arguments) that finds a copy which
-# dpkg does not know. Most minimums are Debian 12's versions, the oldest that Skein is tested with.
+# Columns: level, Debian package and minimum version. Most minimums are Debian 12's versions, the oldest that Skein is
+# tested with.
 dependencies='
-build    binutils            -      command ar
-build    libc6-dev           2.34   glibc
-build    ninja-build         1.10   version ninja
-build    libasio-dev         1.20   library asio asio/version.hpp
-build    libboost-dev        1.74   library boost boost/beast/version.hpp
-build    libcli11-dev        2.1    library CLI11 CLI/Version.hpp
-build    libfmt-dev          9.1    library fmt fmt/core.h
-build    libspdlog-dev       1.10   library spdlog spdlog/version.h
-build    libjemalloc-dev     5.3    library jemalloc jemalloc/jemalloc.h
-build    liblzf-dev          -      library liblzf liblzf/lzf.h lzf.h
-build    libssl-dev          3.0    library openssl openssl/core_names.h
-build    liburing-dev        2.3    library liburing liburing.h
-build    libsimdjson-dev     3.0    library simdjson simdjson.h
-build    libre2-dev          -      library re2 re2/re2.h
-build    libcbor-dev         0.8    library libcbor cbor.h
-build    libxxhash-dev       0.8    library libxxhash xxhash.h
-build    nlohmann-json3-dev  3.11   library nlohmann_json nlohmann/json_fwd.hpp
-build    liblua5.1-0-dev     5.1.5  lua
-build    redis-tools         -      command redis-cli
-package  debhelper           13     none
-test     libgtest-dev        1.12   library gtest gtest/gtest.h
-test     libgmock-dev        1.12   library gmock gmock/gmock.h
-test     python3             3.11   version /usr/bin/python3
-test     python3-redis       4.3    python redis
-test     redis-server        7.0    version redis-server
-test     redis-sentinel      7.0    version redis-sentinel
-test     openssl             -      command openssl
-test     procps              -      command pgrep
-test     iproute2            -      command ip
-test     util-linux          -      command unshare
-all      ccache              -      command ccache
-all      clang-22            22     version clang++-22
-all      clang-format-22     22     version clang-format-22
-all      clang-tidy-22       22     version clang-tidy-22
-all      libclang-rt-22-dev  -      none
-all      e2fsprogs           -      command mkfs.ext4
-all      git                 -      command git
-all      iptables            -      command iptables
-all      lintian             -      command lintian
-all      mypy                1.0    version mypy
-all      pyflakes3           -      command pyflakes3
-all      shellcheck          -      command shellcheck
-all      python3-yaml        -      python yaml
-all      tcl                 -      command tclsh
-all      tcl-tls             -      none
+build    binutils            -
+build    libc6-dev           2.34
+build    ninja-build         1.10
+build    libasio-dev         1.20
+build    libboost-dev        1.74
+build    libcli11-dev        2.1
+build    libfmt-dev          9.1
+build    libspdlog-dev       1.10
+build    libjemalloc-dev     5.3
+build    liblzf-dev          -
+build    libssl-dev          3.0
+build    liburing-dev        2.3
+build    libsimdjson-dev     3.0
+build    libre2-dev          -
+build    libcbor-dev         0.8
+build    libxxhash-dev       0.8
+build    nlohmann-json3-dev  3.11
+build    liblua5.1-0-dev     5.1.5
+build    redis-tools         -
+package  debhelper           13
+test     libgtest-dev        1.12
+test     libgmock-dev        1.12
+test     python3             3.11
+test     python3-redis       4.3
+test     redis-server        7.0
+test     redis-sentinel      7.0
+test     openssl             -
+test     procps              -
+test     iproute2            -
+test     util-linux          -
+all      ccache              -
+all      clang-22            22
+all      clang-format-22     22
+all      clang-tidy-22       22
+all      libclang-rt-22-dev  -
+all      e2fsprogs           -
+all      git                 -
+all      iptables            -
+all      lintian             -
+all      mypy                1.0
+all      pyflakes3           -
+all      shellcheck          -
+all      python3-yaml        -
+all      tcl                 -
+all      tcl-tls             -
 '
 redis_services=(redis-server redis-sentinel)
-read -ra compiler <<<"${CXX:-c++}"
-
-# A probe fails if the dependency is absent. It prints the version if it can determine one.
-probe_none() { false; }
-probe_command() { command -v "$1" >/dev/null; }
-probe_version() { "$1" --version; }
-probe_glibc() { getconf GNU_LIBC_VERSION && has_header execinfo.h; }
-probe_python() { /usr/bin/python3 -c "import $1; print($1.__version__)"; }
-
-has_header() { "${compiler[@]}" -std=c++23 -E -x c++ -include "$1" /dev/null >/dev/null; }
-
-# Arguments: the pkg-config name, then headers to try if pkg-config does not know the library.
-probe_library() {
-  local header
-  pkg-config --modversion "$1" && return
-  for header in "${@:2}"; do has_header "$header" && return; done
-  return 1
-}
-
-# See cmake/SkeinLibraries.cmake for why an ordinary Lua library is not enough.
-probe_lua() {
-  if [ -n "${SKEIN_LUA_SOURCE:-}" ]; then
-    grep 'define LUA_RELEASE' "$SKEIN_LUA_SOURCE/src/lua.h"
-  else
-    [[ $("${compiler[@]}" -print-file-name=liblua5.1-c++.a) == /* ]]
-  fi
-}
 
 # Prints the first version number in a text, without Debian's epoch. Fails if there is none.
 version_in() { [[ $1 =~ ([0-9]+:)?([0-9]+(\.[0-9]+)*) ]] && echo "${BASH_REMATCH[2]}"; }
@@ -108,17 +81,10 @@ installed_version() {
 
 # Sets `missing` to the packages that are absent or too old, and `problem` to the reason for each.
 find_missing() {
-  local package version output
-  local -a call
+  local package version
   missing=()
   for package in "${packages[@]}"; do
     version=$(installed_version "$package") && is_recent "$package" "$version" && continue
-    read -ra call <<<"probe_${probe[$package]}"
-    if output=$("${call[@]}" 2>/dev/null); then
-      # A copy of unknown version is accepted, unless dpkg has just reported an old one.
-      version=$(version_in "$output" || echo "$version")
-      if [ -z "$version" ] || is_recent "$package" "$version"; then continue; fi
-    fi
     missing+=("$package")
     problem[$package]="not found"
     [ -z "$version" ] || problem[$package]="found $version"
@@ -152,13 +118,9 @@ require_toolchain() {
 # Argument: the reason why this script does not install what is missing.
 fail_with_list() {
   local package
-  echo "These dependencies are missing or too old (the names are Debian's):"
+  echo "These packages are missing or too old:"
   for package in "${missing[@]}"; do print_requirement "$package"; done
   echo "$1"
-  if [[ ${missing[*]} == *liblua* ]]; then
-    echo "Only Debian and its derivatives ship Lua as a static C++ library. On other systems, unpack Lua's sources"
-    echo "and export SKEIN_LUA_SOURCE=/path/to/lua-${minimum[liblua5.1-0-dev]}."
-  fi
   echo "Install them and try again, or build the container image, which needs none of them (see docs/guide/install.md):"
   echo "  docker build -f packaging/container/Dockerfile -t skein ."
   exit 1
@@ -221,7 +183,6 @@ finish_install() {
 }
 
 install_missing() {
-  { probe_command apt-get && probe_command dpkg-query; } || fail_with_list "This script can install packages only with apt."
   as_root true 2>/dev/null || fail_with_list "Installing them needs root or sudo: apt-get install ${missing[*]}"
   run_apt update
   require_recent_candidates
@@ -241,24 +202,30 @@ is_needed() { [[ -n $1 && ($1 == build || $1 == "$level" || $level == all) ]]; }
 
 tools=()
 packages=()
-declare -A minimum version_command probe problem
+declare -A minimum version_command problem
 while read -r needed_for tool version method; do
   is_needed "$needed_for" || continue
   tools+=("$tool")
   minimum[$tool]=$version
   version_command[$tool]=$method
 done <<<"$toolchain"
-while read -r needed_for package version method; do
+while read -r needed_for package version; do
   is_needed "$needed_for" || continue
   packages+=("$package")
   minimum[$package]=$version
-  probe[$package]=$method
 done <<<"$dependencies"
 
 if $list_only; then
   for name in "${tools[@]}" "${packages[@]}"; do print_requirement "$name"; done
-else
-  require_toolchain
+  exit
+fi
+
+require_toolchain
+if command -v apt-get >/dev/null && command -v dpkg-query >/dev/null; then
   find_missing
   [ ${#missing[@]} = 0 ] || install_missing
+else
+  echo "This system has no apt, so nothing was checked or installed. Skein needs the equivalents of these Debian packages:"
+  for name in "${packages[@]}"; do print_requirement "$name"; done
+  echo "docs/internals/building.md has the steps for other distributions."
 fi

@@ -25,17 +25,7 @@ DEBIAN = {
 }
 
 TOOLS = {"GCC", "CMake", "Node.js", "npm"}
-# This compiler finds no header.
 TOOLCHAIN = {"c++": '[ "$1" = -dumpversion ] && echo 16.2.0', "cmake": "echo cmake version 4.4.0"}
-
-OTHER_SYSTEM = {
-    "c++": '[ "$1" = -dumpversion ] && echo 16 || case $* in *execinfo.h* | *" lzf.h"*) ;; *) exit 1 ;; esac',
-    "ar": "",
-    "getconf": "echo glibc 2.40",
-    "ninja": "echo 1.12.1",
-    "redis-cli": "",
-    "pkg-config": '[ "$2" != liblzf ] && echo 99.0',
-}
 
 
 def packages_of(level: str) -> set[str]:
@@ -156,33 +146,14 @@ class InstallDeps(unittest.TestCase):
         self.assertRegex(output, "libcli11-dev .* apt offers no version")
         self.assertEqual(self.run_as_root("install"), [])
 
-    def test_newer_program_on_path_replaces_an_old_package(self) -> None:
-        self.debian_without()
-        self.write("installed/ninja-build", "1.8.2-1")
-        self.mock({"ninja": OTHER_SYSTEM["ninja"]})
-        self.assertEqual(self.run_script("build", 0), "")
-
     def test_without_sudo_prints_the_install_command(self) -> None:
         self.debian_without("binutils", "libfmt-dev")
         (self.system / "bin/sudo").unlink()
-        self.assertIn("needs root or sudo: apt-get install binutils libfmt-dev", self.run_script("build", 1))
+        self.assertRegex(self.run_script("build", 1), "(?s)needs root or sudo: apt-get install binutils libfmt-dev.*docker build")
 
-    def test_a_system_with_only_the_toolchain_gets_the_whole_list(self) -> None:
-        output = self.run_script("build", 1)
-        self.assertEqual(listed_in(output), packages_of("build"))
-        self.assertIn("docker build", output)
-
-    def test_other_system_uses_installed_libraries_and_lua_sources(self) -> None:
-        self.mock(OTHER_SYSTEM)
-        output = self.run_script("build", 1)
-        self.assertEqual(listed_in(output), {"liblua5.1-0-dev"})
-        self.assertIn("SKEIN_LUA_SOURCE", output)
-        self.write("lua/src/lua.h", '#define LUA_RELEASE\t"Lua 5.1.5"')
-        self.assertEqual(self.run_script("build", 0, SKEIN_LUA_SOURCE=str(self.system / "lua")), "")
-
-    def test_other_system_reports_an_old_library(self) -> None:
-        self.mock(OTHER_SYSTEM | {"pkg-config": '[ "$2" = liburing ] && echo 2.1 || echo 99'})
-        self.assertRegex(self.run_script("build", 1), r"liburing-dev +[\d.]+ or later +found 2.1")
+    def test_a_system_without_apt_gets_the_whole_list_and_may_build(self) -> None:
+        output = self.run_script("build", 0)
+        self.assertEqual(set(re.findall(r"^  (\S+)", output, re.MULTILINE)), packages_of("build"))
 
 
 if __name__ == "__main__":
