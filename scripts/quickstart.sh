@@ -28,9 +28,6 @@ version_file=$folder/redis-compat-version
 modules_file=$folder/builtin-modules
 secret_file=$folder/cluster-secret
 group_marker=$folder/group
-# Versions up to 0.2.0 wrote these two instead of production.conf.
-sync_marker=$folder/sync-replication
-quorum_file=$folder/cluster-quorum
 server=$root/build/release/bin/skein-server
 prebuilt_server=$root/bin/skein-server
 host=127.0.0.1
@@ -139,8 +136,6 @@ start_one() {
   mkdir -p "$folder/$port"
   # The nodes listen on loopback without a password, so their bus needs no secret either.
   [ ! -e "$settings_file" ] || options=(--include "$settings_file" --cluster-bus-port-protected-mode no)
-  [ ! -e "$sync_marker" ] || options+=(--sync-replication yes)
-  [ ! -s "$quorum_file" ] || options+=(--cluster-quorum "$(cat "$quorum_file")")
   [ ! -s "$version_file" ] || options+=(--redis-compat-version "$(cat "$version_file")")
   [ ! -s "$modules_file" ] || options+=(--builtin-modules "$(cat "$modules_file")")
   [ ! -s "$secret_file" ] || options+=(--cluster-settings yes --cluster-secret-file "$secret_file")

@@ -124,16 +124,6 @@ class Guide(unittest.TestCase):
             test ! -e "$data"
         """)
 
-    def test_quickstart_keeps_the_settings_of_0_2_0(self):
-        self.run_script("""
-            mkdir -p quickstart/{7000..7005}
-            touch quickstart/sync-replication
-            echo nodes >quickstart/cluster-quorum
-            scripts/quickstart.sh
-            redis-cli -p 7000 info cluster | grep ^sync_quorum:nodes
-            redis-cli -p 7000 config get appendonly | grep -x no
-        """)
-
     def test_quickstart_in_the_tarball_needs_no_build_and_no_redis_cli(self):
         self.run_script("""
             mv build/release/bin bin
