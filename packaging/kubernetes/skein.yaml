@@ -104,12 +104,14 @@ spec:
             readOnlyRootFilesystem: true
           args: [
             /etc/skein/auth.conf,
-            --availability-zone, "$(NODE_NAME)",
+            --availability-zone, "$(ZONE)",
             --cluster-announce-hostname, "$(POD_NAME).skein.$(POD_NAMESPACE).svc.cluster.local",
+            --cluster-announce-ip, "$(POD_IP)",
             --cluster-enabled, "yes",
             --cluster-failback, "yes",
             --cluster-host-name, "$(NODE_NAME)",
             --cluster-node-timeout, "5000",
+            --cluster-quorum, "nodes",
             --cluster-replica-exchange, "yes",
             --cluster-replicas, "1",
             --cluster-seeds, "skein.$(POD_NAMESPACE).svc.cluster.local:6379",
@@ -126,6 +128,8 @@ spec:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
           ports:
             - {name: redis, containerPort: 6379}
             - {name: bus, containerPort: 16379}

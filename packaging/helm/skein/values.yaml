@@ -187,5 +187,5 @@ fullnameOverride: ""
 # Replaces "skein" in the default name, <release>-skein. Do not change it either.
 nameOverride: ""
 
-# This value is only for scripts/generate-manifest.sh. It omits everything that needs Helm, or that Skein 0.1.0 could not roll back from.
+# This value is only for scripts/generate-manifest.sh. It omits everything that needs Helm.
 plainManifest: false

@@ -6,8 +6,8 @@
 DIRECTORY must not exist. It gets the kubeconfig and the volumes, and keeps the logs afterwards. Without a command, the bed creates three
 workers and runs until it is interrupted; use it with `DIRECTORY/enter kubectl get pods`.
 
-The image `skein` has the server under test, also with the chart's tag. `skein:previous` has SKEIN_PREVIOUS (0.1.0),
-`skein:released` has SKEIN_RELEASED (0.2.0) and `skein:last` has SKEIN_LAST (0.3.0), if those are set. The proxy's image has Debian's HAProxy.
+The image `skein` has the server under test, also with the chart's tag. `skein:previous` has SKEIN_PREVIOUS (0.4.0), if that is set.
+The proxy's image has Debian's HAProxy.
 """
 
 import contextlib
@@ -56,9 +56,8 @@ def add_images(folder):
         images.image_path(folder, f"skein:{yaml.safe_load(chart.read_text())['appVersion']}").symlink_to("skein:latest")
     proxy = yaml.safe_load((CHART / "values.yaml").read_text())["primaryService"]["image"]
     images.add_haproxy(folder, f"{proxy['repository']}:{proxy['tag']}")
-    for tag in ("previous", "released", "last"):
-        if server := os.environ.get(f"SKEIN_{tag.upper()}"):
-            images.add_image(folder, f"skein:{tag}", server)
+    if server := os.environ.get("SKEIN_PREVIOUS"):
+        images.add_image(folder, "skein:previous", server)
 
 
 def stop_command(process):

@@ -8,8 +8,6 @@ import ssl
 import sys
 import unittest
 
-import yaml
-
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from deployment import HEALING_PAUSE, RESTART_PAUSE, TIMEOUT, DeploymentTest, eventually, is_ready  # noqa: E402
@@ -280,17 +278,17 @@ class Values(Operations):
 
 
 class ReleasedChart(Operations):
-    def test_upgrade_from_0_2_0_and_rollback(self):
+    def test_upgrade_from_0_4_0_and_rollback(self):
         def lasting_state():
             return ([self.api.find("secrets", self.namespace, f"skein-{name}")["data"] for name in ("auth", "internal")],
                     {each["metadata"]["uid"] for kind in ("services", "statefulsets", "persistentvolumeclaims") for each in self.api.list(kind, self.namespace)},
                     [self.setting(name) for name in ("min-sync-replicas", "appendfsync", "maxmemory")],
                     {name: (self.ask(pod, "CLUSTER", "MYID"), self.ask(pod, "AUTH", "app", "hidden$1")) for name, pod in self.pods().items()})
 
-        self.assertIn("SKEIN_RELEASED", list(os.environ), "bed.py needs the server of release 0.2.0")
-        self.install("image.tag=released", "config.maxmemory=500mb", "config.user=app on >hidden$$1", chart=released_chart(self.folder))
+        self.assertIn("SKEIN_PREVIOUS", list(os.environ), "bed.py needs the server of release 0.4.0")
+        self.install("image.tag=previous", "config.maxmemory=500mb", "config.user=app on >hidden$$1", chart=released_chart(self.folder))
         self.start_writer(self.endpoint_of())
-        self.verify("install of 0.2.0")
+        self.verify("install of 0.4.0")
         before = lasting_state()
         self.upgrade("image.tag=latest", "serviceAccount.create=true")
         self.verify("upgrade")
@@ -298,11 +296,11 @@ class ReleasedChart(Operations):
         self.assertNotIn("hidden", json.dumps(self.pods()))
         eventually(self.assert_no_warnings)
         self.helm("rollback", "skein", "--wait", TIMEOUT)
-        self.verify("rollback to 0.2.0")
+        self.verify("rollback to 0.4.0")
         self.assertEqual(before, lasting_state())
 
-    def test_a_cache_upgrades_from_0_2_0(self):
-        self.install("image.tag=released", "persistence.enabled=false", chart=released_chart(self.folder))
+    def test_a_cache_upgrades_from_0_4_0(self):
+        self.install("image.tag=previous", "persistence.enabled=false", chart=released_chart(self.folder))
         self.start_writer(self.endpoint_of())
         self.upgrade("image.tag=latest")
         self.verify("upgrade of a cache")
@@ -310,27 +308,24 @@ class ReleasedChart(Operations):
 
 
 class PlainManifest(Operations):
-    def test_upgrade_from_0_1_0(self):
-        def versions():
-            return {self.ask(pod, "INFO", "server").partition(b"skein_version:")[2].split()[0] for pod in self.pods().values()}
+    def test_upgrade_from_0_4_0_and_undo(self):
+        def assert_quorum(quorum):
+            for pod in self.pods().values():
+                self.assertIn(f"sync_quorum:{quorum}", self.ask(pod, "INFO", "cluster").decode())
 
-        self.assertIn("SKEIN_PREVIOUS", list(os.environ), "bed.py needs the server of release 0.1.0")
-        old = list(yaml.safe_load_all(run("git", "-c", "safe.directory=*", "show", f"d17807b4:{MANIFEST}", cwd=REPOSITORY)))
-        old[1]["spec"]["template"]["spec"]["containers"][0]["image"] = "skein:previous"
+        self.assertIn("SKEIN_PREVIOUS", list(os.environ), "bed.py needs the server of release 0.4.0")
+        old = run("git", "-c", "safe.directory=*", "show", f"901008ad:{MANIFEST}", cwd=REPOSITORY)
         self.kubectl("create", "secret", "generic", "skein", "--from-literal=auth.conf=requirepass secret\nmasterauth secret")
-        self.apply(yaml.safe_dump_all(old))
+        self.apply(old.replace("skein:0.4.0", "skein:previous"))
         eventually(self.assert_rolled_out)
-        self.start_writer(Endpoint(f"skein.{self.namespace}.svc.cluster.local", ["secret"]))
-        self.verify("install of 0.1.0")
-        self.apply((REPOSITORY / MANIFEST).read_text())
-        self.undo_during_rollout()
-        self.assertEqual({b"0.1.0"}, versions())
-        # After a fast rollout, all cached addresses of the headless Service are gone, so the guide moves clients to the new one.
-        self.endpoint.host = f"skein-client.{self.namespace}.svc.cluster.local"
+        self.start_writer(self.endpoint_of(password="secret"))
+        self.verify("install of 0.4.0")
         self.apply((REPOSITORY / MANIFEST).read_text())
         self.verify("upgrade")
-        self.assertNotIn(b"0.1.0", versions())
-        eventually(lambda: (self.assert_balanced(3), self.assert_spread(), self.assert_no_warnings()))
+        eventually(lambda: (assert_quorum("nodes"), self.assert_balanced(3), self.assert_spread(), self.assert_no_warnings()))
+        self.kubectl("rollout", "undo", "statefulset/skein")
+        self.verify("undo")
+        eventually(lambda: assert_quorum("primaries"))
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 """A client without Sentinel support or timeouts writes to a replica group through the chart's proxy. Run it through bed.py."""
 
 import os
+import re
 import signal
 import ssl
 import unittest
@@ -97,26 +98,23 @@ class OneAddressWithTls(ProxyOperations):
 
 
 class ProxyAfterUpgrade(ProxyOperations):
-    def test_a_group_of_0_3_0_gets_the_proxy_and_rolls_back(self):
-        self.assertIn("SKEIN_LAST", list(os.environ), "bed.py needs the server of release 0.3.0")
-        self.install("mode=group", "tls.enabled=true", "image.tag=last", chart=released_chart(self.folder, "ee09a142"))
+    def test_a_group_of_0_4_0_gets_the_proxy_and_rolls_back(self):
+        self.assertIn("SKEIN_PREVIOUS", list(os.environ), "bed.py needs the server of release 0.4.0")
+        self.install("mode=group", "tls.enabled=true", "image.tag=previous", chart=released_chart(self.folder))
         self.start_writer(self.endpoint_of(group="mymaster", tls=self.trust_release()))
         servers = self.pod_uids()
         self.upgrade("commonAnnotations.team=a", "global.storageClass=fast")
         self.verify("upgrade of the chart")
         self.assertEqual(servers, self.pod_uids())
 
-        self.upgrade("image.tag=latest", "primaryService.enabled=true")
+        self.upgrade("image.tag=latest", "primaryService.enabled=true", "tls.extraNames={redis.example.test}")
         self.verify("upgrade with the proxy")
-        self.assertRegex(self.helm("get", "notes", "skein"), "lacks the name skein-primary")
-        self.assertRaises(ssl.SSLCertVerificationError, self.proxy_endpoint(self.trust_release()).connect)
-        any_name = self.trust_release()
-        any_name.check_hostname = False
-        with self.proxy_endpoint(any_name).connect() as client:
+        self.assertEqual(["redis.example.test"], re.findall(r"lacks the name (\S+)\.", self.helm("get", "notes", "skein")))
+        with self.proxy_endpoint(self.trust_release()).connect() as client:
             self.assertEqual(b"OK", client.ask("SET", "key", "value"))
 
         self.helm("rollback", "skein", "1", "--wait", TIMEOUT)
-        self.verify("rollback to 0.3.0")
+        self.verify("rollback to 0.4.0")
         eventually(lambda: self.assertFalse(self.pods("skein-primary")))
 
 

@@ -55,7 +55,7 @@ def container(objects, kind="StatefulSet"):
 
 
 def directives(objects):
-    words = container(objects)["args"][2:]
+    words = list(itertools.dropwhile(lambda word: not word.startswith("--"), container(objects)["args"]))
     return {name.removeprefix("--"): value for name, value in zip(words[::2], words[1::2], strict=True)}
 
 
@@ -92,11 +92,11 @@ class Chart(unittest.TestCase):
     def test_has_the_production_settings(self):
         for mode in "cluster", "group":
             self.assertLessEqual(safety_settings(mode).items(), directives(render(f"mode={mode}")).items())
+        self.assertLessEqual(safety_settings("cluster").items(), directives(render("plainManifest=true")).items())
         self.assertNotIn("appendonly", directives(render("config.appendonly=null")))
 
     def test_only_a_cache_replaces_nodes(self):
-        for settings, expected in {"mode=cluster": "yes", "mode=group": "yes", "mode=single": None, "persistence.enabled=true": None,
-                                   "image.tag=0.2.0": None}.items():
+        for settings, expected in {"mode=cluster": "yes", "mode=group": "yes", "mode=single": None, "persistence.enabled=true": None}.items():
             self.assertEqual(expected, directives(render(f"persistence.enabled=false,{settings}")).get("cluster-replace-by-hostname"), settings)
 
     def test_a_new_pod_waits_for_dns_caches_only_if_clients_or_the_proxy_use_names(self):
@@ -118,32 +118,19 @@ class Chart(unittest.TestCase):
             self.assertEqual(hooks, objects[job]["metadata"]["annotations"]["helm.sh/hook"])
             self.assertEqual(job == "Job-presync", {"name": "PRESYNC", "value": "yes"} in container(objects, job)["env"])
 
-    def test_an_upgrade_from_0_2_0_keeps_names_and_selectors_and_may_reuse_its_values(self):
+    def test_an_upgrade_from_0_4_0_keeps_immutable_fields_and_may_reuse_its_values(self):
         with tempfile.TemporaryDirectory() as folder:
             old, reusing = released_chart(folder), shutil.copytree(CHART, f"{folder}/reusing")
             shutil.copy(old / "values.yaml", reusing)
-            (old / "values.schema.json").unlink()  # It does not know allowRandomSecrets.
-            for mode in "cluster", "group", "single":
-                settings = f"mode={mode},{EVERYTHING},auth.password=a,auth.internalSecret=b,tls.existingSecret=c"
+            for mode in "mode=cluster", "mode=group", "mode=single", PROXY, "plainManifest=true":
+                settings = f"{mode},{EVERYTHING},auth.password=a,auth.internalSecret=b,tls.existingSecret=c,image.tag=v"
                 before, after = render(settings, chart=old), render(settings)
                 self.assertEqual(after, render(settings, chart=reusing))
                 for name, each in before.items():
-                    self.assertEqual(each["metadata"]["labels"].keys(), after[name]["metadata"]["labels"].keys())
-                    for field in {"selector", "serviceName", "volumeClaimTemplates"} & each.get("spec", {}).keys():
+                    for field in {"selector", "serviceName", "podManagementPolicy", "volumeClaimTemplates"} & each.get("spec", {}).keys():
                         self.assertEqual(each["spec"][field], after[name]["spec"][field])
-                for name in "min-sync-replicas", "appendfsync":
-                    self.assertEqual(directives(before).get(name), directives(after).get(name))
-
-    def test_an_upgrade_from_0_3_0_changes_no_pod_or_claim_and_may_reuse_its_values(self):
-        with tempfile.TemporaryDirectory() as folder:
-            old, reusing = released_chart(folder, "ee09a142"), shutil.copytree(CHART, f"{folder}/reusing")
-            shutil.copy(old / "values.yaml", reusing)
-            settings = f"{EVERYTHING},auth.password=a,auth.internalSecret=b,tls.existingSecret=c,image.tag=v,global.storageClass=fast"
-            for mode in "cluster", "group", "single":
-                after = render(f"mode={mode},{settings},commonAnnotations.team=a", chart=reusing)
-                self.assertEqual(render(f"mode={mode},{settings}", chart=old)["StatefulSet"]["spec"], after["StatefulSet"]["spec"])
-            for more in "", ",primaryService.image.tag=v,primaryService.replicas=3":
-                self.assertEqual(render(f"{PROXY},{settings}{more}"), render(f"{PROXY},{settings}{more}", chart=reusing))
+                if mode != "plainManifest=true":
+                    self.assertEqual(pod(before), pod(after), "the chart alone must restart no pod")
 
     def test_haproxy_accepts_its_configuration(self):
         debian_packages("haproxy")
@@ -315,6 +302,7 @@ class Chart(unittest.TestCase):
             "fullnameOverride=" + "x" * 46: "at most 45", "primaryService.enabled=true": "needs mode=group",
             "mode=single,primaryService.enabled=true": "needs mode=group", f"{PROXY},primaryService.replicas=0": "replicas",
             "image.digest=abc": "digest", "tls.extraNames={a}": "needs tls.enabled", "extraVolumes[0].name=data": "the chart uses it",
+            "dnsCacheSeconds=null": "missing.*dnsCacheSeconds", f"{PROXY},primaryService.image=null": "missing.*image",
         }.items():
             with self.subTest(settings):
                 done = template(settings)

@@ -35,7 +35,8 @@ class Pod(container_test.Container):
         name = f"skein-{ordinal}"
         self.spec = spec
         self.worker = f"worker-{ordinal % 3}"  # A plan that ignored the workers would pair pods 0 and 3.
-        fields = {"metadata.name": name, "metadata.namespace": "shop", "spec.nodeName": self.worker}
+        fields = {"metadata.name": name, "metadata.namespace": "shop", "spec.nodeName": self.worker,
+                  "status.podIP": container_test.HOSTS.address(host), "metadata.labels['topology.kubernetes.io/zone']": ""}
         variables = {each["name"]: fields[each["valueFrom"]["fieldRef"]["fieldPath"]] for each in spec["env"]}
         command = [re.sub(r"\$\((\w+)\)", lambda found: variables[found[1]], word) for word in spec["args"]]
         secret = next(mount["mountPath"] for mount in spec["volumeMounts"] if mount["name"] == "auth")

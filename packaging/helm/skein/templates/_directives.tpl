@@ -31,15 +31,14 @@ include: /etc/skein/config/*.conf
 {{- $file := printf "files/production-%s.conf" .Values.mode }}
 {{- $directives := regexReplaceAll "(?m)^([-a-z]+) (.*)$" (.Files.Get $file) "${1}: '${2}'" | fromYaml }}
 {{- $_ := required (print $file " has no directives. Copy the chart with cp -rL") $directives.appendonly }}
-{{- if .Values.plainManifest }}{{ $_ = unset $directives "cluster-quorum" }}{{ end }}
 {{- omit $directives "cluster-enabled" "group-name" "group-discovery-port" "protected-mode" "cluster-bus-port-protected-mode" "appendonly" | toYaml }}
 {{- end }}
 
 {{/* The seconds for which clients may still be sent to a new pod's old address. It is empty unless they or the proxy use DNS names. */}}
 {{- define "skein.staleNameSeconds" }}
 {{- $type := dig "cluster-preferred-endpoint-type" (ternary "hostname" "ip" .Values.tls.enabled) (.Values.config | default dict) }}
-{{- if or (include "skein.hasProxy" .) (and (ne .Values.mode "single") (eq (toString $type) "hostname")) }}
-{{- ternary .Values.dnsCacheSeconds 30 (hasKey .Values "dnsCacheSeconds") | default "" }}
+{{- if or .Values.primaryService.enabled (and (ne .Values.mode "single") (eq (toString $type) "hostname")) }}
+{{- .Values.dnsCacheSeconds | default "" }}
 {{- end }}
 {{- end }}
 
@@ -47,22 +46,18 @@ include: /etc/skein/config/*.conf
 {{- define "skein.defaultDirectives" }}
 metrics-bind: "* -::*"
 shutdown-timeout: {{ div (mul .Values.terminationGracePeriodSeconds 4) 5 }}
-{{- /* Skein 0.1.0 tells workers apart only by this directive. */}}
-availability-zone: {{ ternary "$(NODE_NAME)" "$(ZONE)" .Values.plainManifest }}
+availability-zone: $(ZONE)
 {{- if not .Values.auth.enabled }}
 metrics-hosts: {{ include "skein.serviceNames" (list . "" "-client") }}
 {{- end }}
 {{- if ne .Values.mode "single" }}
 cluster-host-name: $(NODE_NAME)
-{{- if not .Values.plainManifest }}
 {{- /* Behind a sidecar proxy, a connection's source address is not that of the peer. */}}
 cluster-announce-ip: $(POD_IP)
-{{- end }}
 {{- if .Values.tls.enabled }}
 cluster-preferred-endpoint-type: hostname
 {{- end }}
-{{- /* Older servers would refuse to start with this directive. */}}
-{{- if not (or .Values.persistence.enabled (regexMatch "^0\\.[12]\\." (toString .Values.image.tag))) }}
+{{- if not .Values.persistence.enabled }}
 cluster-replace-by-hostname: "yes"
 {{- end }}
 {{- $production := include "skein.productionDirectives" . | fromYaml }}
@@ -85,7 +80,7 @@ user group-discovery-pass tls-key-file-pass tls-client-key-file-pass
 {{- $values := dig $name nil ($.Values.config | default dict) }}
 {{- range $value := ternary $values (list $values) (kindIs "slice" $values) }}
 {{- if not (kindIs "invalid" $value) }}
-{{- /* Kubernetes reduces $$ to $ in arguments, where the chart of 0.2.0 put these passwords. */}}
+{{- /* Kubernetes reduces $$ to $ in arguments, so $$ has that meaning in all of `config`. */}}
 {{- $text := include "skein.directiveValue" $value | replace "$$" "$" }}
 {{ $name }} {{ ternary $text (quote $text) (regexMatch "[ \"']" $text) }}
 {{- end }}

@@ -1,5 +1,3 @@
-{{/* `helm upgrade --reuse-values` keeps the defaults of the old chart, so any value that 0.2.0 lacks may be missing. */}}
-
 {{- define "skein.name" -}}
 {{- $base := .Values.nameOverride | default "skein" -}}
 {{ .Values.fullnameOverride | default (ternary .Release.Name (print .Release.Name "-" $base) (contains $base .Release.Name)) }}
@@ -14,7 +12,7 @@ Every namespace has that ConfigMap. If the namespace is still to be created, Kub
 {{- end }}
 
 {{- define "skein.serviceAccount" }}
-{{- with .Values.serviceAccount }}{{ .name | default (ternary (include "skein.name" $) "" (.create | default false)) }}{{ end }}
+{{- with .Values.serviceAccount }}{{ .name | default (ternary (include "skein.name" $) "" .create) }}{{ end }}
 {{- end }}
 
 {{/* Unless Helm also owns the deprecated field, a rollback leaves it behind, and new pods then need the deleted account. */}}
@@ -51,7 +49,7 @@ serviceAccount: {{ quote . }}
 {{ get (dict "cluster" (mul .Values.cluster.shards (add1 .Values.cluster.replicas)) "group" .Values.group.size "single" 1) .Values.mode }}
 {{- end }}
 
-{{/* A StatefulSet's selector is immutable, and the manifest of Skein 0.1.0 had only this label. */}}
+{{/* A StatefulSet's selector is immutable, so it cannot get more labels. */}}
 {{- define "skein.selector" -}}
 app.kubernetes.io/name: {{ include "skein.name" . }}
 {{- end }}

@@ -1,18 +1,3 @@
-{{/* Empty unless the release has the proxy. */}}
-{{- define "skein.hasProxy" }}
-{{- if (.Values.primaryService).enabled }}true{{ end }}
-{{- end }}
-
-{{/* `primaryService` as YAML. The defaults repeat values.yaml, because `helm upgrade --reuse-values` from 0.3.0 does not have them. */}}
-{{- define "skein.proxyValues" }}
-{{- $values := deepCopy .Values.primaryService }}
-{{- if not (hasKey $values "resources") }}
-  {{- $_ := set $values "resources" (fromYaml "{requests: {cpu: 100m, memory: 128Mi}, limits: {memory: 512Mi}}") }}
-{{- end }}
-{{- $defaults := fromYaml "{image: {repository: haproxy, tag: '3.0', pullPolicy: IfNotPresent}, replicas: 2, type: ClusterIP}" }}
-{{- merge $values $defaults | toYaml }}
-{{- end }}
-
 {{/* With the servers' label, the headless Service would list the proxies as seeds. */}}
 {{- define "skein.proxySelector" -}}
 {{ include "skein.selector" . }}-primary

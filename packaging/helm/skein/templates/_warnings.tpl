@@ -35,7 +35,7 @@ WARNING: config.maxmemory ({{ div $wanted 1048576 }} MiB) is not below resources
 {{- /* A certificate has its DNS names as plain text. */}}
 {{- $certificate := regexReplaceAll "-----[A-Z ]+-----|\\s" (get . "tls.crt" | b64dec) "" | b64dec }}
 {{- $names := (include "skein.extraTlsNames" $ | fromYaml).dns }}
-{{- if include "skein.hasProxy" $ }}{{ $names = append $names (printf "%s-primary.%s.svc.%s" (include "skein.name" $) $.Release.Namespace $.Values.clusterDomain) }}{{ end }}
+{{- if $.Values.primaryService.enabled }}{{ $names = append $names (printf "%s-primary.%s.svc.%s" (include "skein.name" $) $.Release.Namespace $.Values.clusterDomain) }}{{ end }}
 {{- range $names }}
 {{- if not (contains . $certificate) }}
 

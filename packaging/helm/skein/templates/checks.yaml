@@ -20,7 +20,7 @@
 {{- if and (ne .Values.mode "single") (ne .Values.service.type "ClusterIP") }}
   {{- fail "service.type must be ClusterIP unless mode is single, because clients are sent to the addresses of pods. For a group, see primaryService" }}
 {{- end }}
-{{- if and (ne .Values.mode "group") (include "skein.hasProxy" .) }}
+{{- if and (ne .Values.mode "group") .Values.primaryService.enabled }}
   {{- fail "primaryService.enabled needs mode=group. A single server already has one address, and a cluster has several primaries" }}
 {{- end }}
 {{- if and (ne .Values.mode "single") (or $config.replicaof $config.slaveof) }}

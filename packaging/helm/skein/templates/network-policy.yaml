@@ -18,7 +18,7 @@ spec:
         - podSelector:
             matchLabels:
               {{ include "skein.jobSelector" . }}
-    {{- if include "skein.hasProxy" . }}
+    {{- if .Values.primaryService.enabled }}
     - ports: [{port: 6379}, {port: 9121}]
       from:
         - podSelector:
@@ -34,7 +34,7 @@ spec:
     - ports: [{port: 9121}]
       from: {{- toYaml . | nindent 8 }}
     {{- end }}
-{{- if include "skein.hasProxy" . }}
+{{- if .Values.primaryService.enabled }}
 ---
 # Without this policy, any pod could reach the servers through the proxy.
 apiVersion: networking.k8s.io/v1

@@ -1,6 +1,6 @@
 {{- /* One address that leads to a group's primary, for clients without Sentinel support. */}}
-{{- if include "skein.hasProxy" . }}
-{{- $values := include "skein.proxyValues" . | fromYaml }}
+{{- if .Values.primaryService.enabled }}
+{{- $values := .Values.primaryService }}
 {{- $selector := include "skein.proxySelector" . -}}
 apiVersion: v1
 kind: Service

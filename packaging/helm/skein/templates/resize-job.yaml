@@ -22,7 +22,7 @@ Argo CD also syncs an unchanged revision, where one job could not tell whether i
   {{- $jobs = dict "-presync" "pre-upgrade,pre-rollback" "-resize" "post-upgrade,post-rollback" }}
 {{- end }}
 {{- /* A hook can run before the chart has created its service account. */}}
-{{- $account := ternary "" (include "skein.serviceAccount" .) ((.Values.serviceAccount).create | default false) }}
+{{- $account := ternary "" (include "skein.serviceAccount" .) .Values.serviceAccount.create }}
 {{- range $suffix, $hooks := $jobs }}
 {{- $env := print (include "skein.resizeEnv" $) (ternary "\n- {name: PRESYNC, value: 'yes'}" "" (eq $suffix "-presync")) }}
 {{- $annotations := dict "helm.sh/hook" $hooks "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}

@@ -1,4 +1,4 @@
-{{- if (.Values.serviceAccount).create -}}
+{{- if .Values.serviceAccount.create -}}
 {{- $metadata := include "skein.metadata" (list . "" (pick .Values.serviceAccount "annotations")) | fromYaml }}
 {{- $_ := set $metadata "name" (include "skein.serviceAccount" .) -}}
 apiVersion: v1

@@ -62,11 +62,11 @@ spec:
             - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             {{- if not $plain }}
             - {name: PASSWORD_KEY, value: {{ include "skein.passwordKey" . | quote }}}
+            {{- end }}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
-            {{- if eq .Values.mode "cluster" }}
+            {{- if and (eq .Values.mode "cluster") (not $plain) }}
             - {name: SHARDS, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: shards}}}
-            {{- end }}
             {{- end }}
             {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
