@@ -188,6 +188,7 @@ integration_test(persistence/full_disk_test 120)
 integration_test(persistence/kept_copies_test 180 HEAVY)
 integration_test(persistence/length_boundaries_test 120)
 integration_test(persistence/newer_files_test 120 QUICK)
+integration_test(persistence/released_files_test 120)
 integration_test(persistence/snapshot_test 240 HEAVY)
 
 integration_test(process/client_memory_test 120)

@@ -51,7 +51,7 @@ def _fill_stream(ask, name, count):
     ask("XDEL", name, "4-1")  # The deleted entry stays in the pending entries list.
 
 
-def fill_common(ask, prefix="k", field_expiries=False, seed=1):
+def fill_common(ask, prefix="k", field_expiries=False, seed=1, large=700):
     """Creates small and large keys of each type to cover every encoding, sets an expiry on half, and returns the key names."""
     chance = random.Random(seed)
     names = []
@@ -64,7 +64,7 @@ def fill_common(ask, prefix="k", field_expiries=False, seed=1):
         ask("SET", new(f"string{number}"), value)
     ask("SETBIT", new("bits"), 9000, 1)
     ask("GEOADD", new("places"), 13.36, 38.11, "one", 15.08, 37.5, "other")
-    for size, count in (("small", 8), ("large", 700)):
+    for size, count in (("small", 8), ("large", large)):
         texts = _texts(chance, count)
         ask("RPUSH", new(f"list:{size}"), *texts, "y" * 20 * count)
         ask("SADD", new(f"set:{size}"), *texts)
