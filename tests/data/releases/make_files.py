@@ -50,10 +50,11 @@ def fill(server: Server, deployments: Deployments, prefix: str, database: int = 
 
 def fill_aof(server: Server, deployments: Deployments, database: int = 0) -> None:
     """Leaves half of the data in the base AOF, and half in the incremental AOF, for which `database` is selected."""
-    server.wait_rewritten()
     fill(server, deployments, "{a}base")
-    server.ask("BGREWRITEAOF")
-    server.wait_rewritten()
+    if deployments.has_aof:
+        server.wait_rewritten()
+        server.ask("BGREWRITEAOF")
+        server.wait_rewritten()
     fill(server, deployments, "{a}incr", database)
 
 
@@ -65,7 +66,8 @@ def load_function(server: Server, deployments: Deployments) -> None:
 def write_standalone(deployments: Deployments) -> State:
     server = deployments.standalone()
     (server.folder / "users.acl").touch()
-    server.arguments[0].write_text("port 7000\nbind 127.0.0.1\nsave 3600 1\nappendonly yes\nrepl-diskless-sync-delay 0\n" +
+    server.arguments[0].write_text("port 7000\nbind 127.0.0.1\nsave 3600 1\nrepl-diskless-sync-delay 0\n" +
+                                   "appendonly yes\n" * deployments.has_aof +
                                    "aclfile users.acl\n" * deployments.since("preview-3") +
                                    "builtin-modules json bloom\n" * deployments.since("0.2.0"))
     load_function(server.start(), deployments)
@@ -133,7 +135,8 @@ def write_cluster(deployments: Deployments) -> State:
     settle(servers)
     former.ask("SET", "{a}first", 1)
     earlier_id = former.info()["master_replid"]
-    primary.wait_rewritten()
+    if deployments.has_aof:
+        primary.wait_rewritten()
     primary.ask("CLUSTER", "FAILOVER")
     wait_info(former, role="slave")
     settle(servers)
@@ -147,6 +150,8 @@ def write_cluster(deployments: Deployments) -> State:
         state["users"] = read_users(primary)
     for server in servers:
         server.ask("CLUSTER", "SAVECONFIG")
+        if not deployments.has_aof:
+            server.ask("SAVE")
     state["nodes"] = [read_node(server, deployments) for server in servers]
     pause(*servers)
     return state
@@ -184,7 +189,7 @@ def write_backup(deployments: Deployments) -> State:
 
 def main(release: str, binary: str) -> int:
     writers: dict[Callable[[Deployments], State], str] = {
-        write_standalone: "preview-1", write_aof_of_commands: "preview-1", write_sentinel: "preview-1", write_cluster: "preview-1",
+        write_standalone: "preview-1", write_aof_of_commands: "preview-2", write_sentinel: "preview-2", write_cluster: "preview-1",
         write_backup: "0.1.0", write_group: "0.2.0"}
     with tempfile.TemporaryDirectory() as name:
         root, expected = pathlib.Path(name), {}

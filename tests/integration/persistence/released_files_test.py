@@ -40,12 +40,13 @@ class Files:
 
     def assert_data(self, expected, server):
         found = read_data(server, self.deployments)
-        self.assertGreater(len(expected), 20)
+        self.assertGreater(len(expected), 7)
         self.assertEqual([], sorted(key for key in expected | found if expected.get(key) != found.get(key)), "these keys differ")
 
     def test_configuration_acl_file_and_aof(self):
         expected, server = self.expected["standalone"], self.deployments.standalone()
-        (server.folder / "dump.rdb").unlink()
+        if self.deployments.has_aof:
+            (server.folder / "dump.rdb").unlink()
         self.assert_data(expected["data"], server.start())
         if self.deployments.since("preview-3"):
             self.assert_state(expected["users"], read_users(server))
@@ -53,13 +54,10 @@ class Files:
 
     def test_rdb(self):
         server = self.deployments.standalone()
-        shutil.rmtree(server.folder / "appendonlydir")
+        shutil.rmtree(server.folder / "appendonlydir", ignore_errors=True)
         server.options["appendonly"] = "no"
         self.assert_data(self.expected["standalone"]["data"], server.start())
         server.ask("SAVE")
-
-    def test_aof_of_commands_after_a_crash(self):
-        self.assert_data(self.expected["aof_of_commands"]["data"], self.deployments.aof_of_commands().start())
 
     def test_file_of_a_full_sync_and_its_save_record(self):
         server = self.deployments.cache()
@@ -68,9 +66,6 @@ class Files:
         self.assert_data(self.expected["standalone"]["synced"], server.start())
         if self.deployments.since("0.4.0"):
             self.assertEqual("1", server.info().get("dataset_outdated"))
-
-    def test_sentinel(self):
-        self.assert_state(self.expected["sentinel"], read_sentinel(self.deployments.sentinel().start()))
 
     def test_cluster_after_a_crash(self):
         expected, servers = self.expected["cluster"], self.deployments.cluster()
@@ -94,9 +89,18 @@ class Files:
         if "users" in expected:
             self.assert_state(expected["users"], read_users(primary))
         if self.deployments.since("0.3.0"):
-            primary.ask("CONFIG", "SET", "rdbcompression", "no")
-            primary.ask("SAVE")
-            self.assertTrue(expected["earlier_id"].encode() in (primary.folder / "dump.rdb").read_bytes(), "the ancestry is lost")
+            for server in servers[:2]:
+                server.ask("CONFIG", "SET", "rdbcompression", "no")
+                server.ask("SAVE")
+                self.assertTrue(expected["earlier_id"].encode() in (server.folder / "dump.rdb").read_bytes(), "the ancestry is lost")
+
+
+class AofsAndSentinels:
+    def test_sentinel(self):
+        self.assert_state(self.expected["sentinel"], read_sentinel(self.deployments.sentinel().start()))
+
+    def test_aof_of_commands_after_a_crash(self):
+        self.assert_data(self.expected["aof_of_commands"]["data"], self.deployments.aof_of_commands().start())
 
 
 class Backups:
@@ -129,9 +133,10 @@ def main(namespaces):
     if not namespaces:
         return 0
     for release in sorted(path.name.removesuffix(".tar.xz") for path in ARCHIVES.glob("*.tar.xz")):
-        since = Deployments(release, None).since
+        firsts = {Files: "preview-1", AofsAndSentinels: "preview-2", Backups: "0.1.0", Groups: "0.2.0"}
+        parts = [part for part, first in firsts.items() if Deployments(release, None).since(first)]
         name = "From_" + release.replace(".", "_").replace("-", "_")
-        globals()[name] = type(name, (Files, *[Backups] * since("0.1.0"), *[Groups] * since("0.2.0"), unittest.TestCase), {"release": release})
+        globals()[name] = type(name, (*parts, unittest.TestCase), {"release": release})
     return int(not unittest.main(exit=False).result.wasSuccessful())
 
 

@@ -25,6 +25,7 @@ class Deployments:
     def __init__(self, release, root, binary=None):
         self.release, self.root, self.binary = release, root, binary
         self.servers = []
+        self.has_aof = self.since("preview-2")
 
     def since(self, release):
         return RELEASES.index(self.release) >= RELEASES.index(release)
@@ -56,7 +57,8 @@ class Deployments:
 
     def cluster(self):
         """Returns the two nodes of the shard that has the data, and two primaries with one slot each."""
-        options = {"cluster_enabled": "yes", "cluster_node_timeout": 600_000, "appendonly": "yes", "appendfsync": "always"}
+        options = {"cluster_enabled": "yes", "cluster_node_timeout": 600_000}
+        options |= {"appendonly": "yes", "appendfsync": "always"} if self.has_aof else {"save": [3600, 1]}
         if self.since("0.1.0"):
             options |= {"sync_replication": "yes", "cluster_failback": "no"}
         if self.since("0.2.0"):
