@@ -80,7 +80,7 @@ integration_test(cluster/publish_burst_test 60 HEAVY)
 integration_test(cluster/removed_node_test 120)
 integration_test(cluster/seed_names_test 180)
 
-integration_test(data_paths/data_paths_test 180 AREA persistence HEAVY SHARDS 3)
+integration_test(data_paths/data_paths_test 180 AREA persistence HEAVY SHARDS 2)
 integration_test(data_paths/other_servers_test 60 AREA persistence ARGS Reference)
 
 integration_test(differential 300 AREA commands HEAVY ARGS --count 10000 --seed 1)

@@ -18,7 +18,7 @@ from data_paths.dataset import read_encodings  # noqa: E402
 from data_paths.paths import CLUSTER_PATHS, PATHS, aof_replay, atomic_migration, backup_and_restore, full_sync, restart  # noqa: E402
 from data_paths.trial import FEATURES, Trial  # noqa: E402
 from data_paths.values import declared_encodings  # noqa: E402
-from testbed import sized  # noqa: E402
+from testbed import deep, sized  # noqa: E402
 
 SEED = int(os.environ.get("SKEIN_SEED", 1))
 
@@ -45,6 +45,7 @@ class Case(unittest.TestCase):
                 path(trial)
 
 
+@deep
 class EachPath(Case):
     def begin(self, trial):
         trial.begin(**{"redis-compat-version": "7.4"})

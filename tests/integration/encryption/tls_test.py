@@ -298,7 +298,7 @@ class Renewal(TlsCase):
         def count(stays):
             with server.connect() as client:
                 done = 0
-                while not stop.is_set() or not done:
+                while not stop.wait(0.005) or not done:
                     (client if stays else server).ask("INCR", "n")
                     done += 1
                 counts.append(done)

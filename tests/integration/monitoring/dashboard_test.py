@@ -14,7 +14,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Server, wait_until  # noqa: E402
+from testbed import Server, deep, wait_until  # noqa: E402
 from testbed.clusters import nodes  # noqa: E402
 from testbed.groups import Group  # noqa: E402
 from testbed.metrics_port import get, open_metrics_port  # noqa: E402
@@ -221,6 +221,7 @@ class InBrowser(MigrationTest):
         self.wait_text("#verdict", r"Unreachable: host 10\.0\.0\.3\.")
         self.wait_text("#totals", "Nodes up4 of 6")
 
+    @deep
     def test_200_nodes(self):
         self.open(self.enterContext(Server()), made_up_status(100, 20))
         self.wait_text("#totals", "200 of 200")

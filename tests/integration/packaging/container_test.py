@@ -23,7 +23,7 @@ import yaml
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from hardening import missing_hardening, needs_beyond_glibc  # noqa: E402
-from testbed import Connection, wait_until  # noqa: E402
+from testbed import Connection, deep, wait_until  # noqa: E402
 from testbed.debian import Root, portable_build, run  # noqa: E402
 from testbed.namespaces import run_on_hosts  # noqa: E402
 from testbed.resp import texts  # noqa: E402
@@ -258,6 +258,7 @@ class Containers(unittest.TestCase):
         nodes["server1"].start()
         wait_until(lambda: nodes["server1"].is_healthy() and b"role:slave" in nodes["server1"].ask("INFO"), 30, "the old primary to become a replica")
 
+    @deep
     def test_the_command_lines_of_the_tutorials(self):
         ports = range(6381, 6387)
         nodes = self.start({f"redis-node-{port - 6380}": f"--cluster-enabled yes --appendonly yes --port {port}".split() for port in ports}, hosts=1)

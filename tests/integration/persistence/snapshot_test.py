@@ -11,7 +11,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Server, beyond_redis, reference_binary, wait_until  # noqa: E402
+from testbed import Server, beyond_redis, reference_binary, sized, wait_until  # noqa: E402
 from testbed.migrate_target import FakeTarget  # noqa: E402
 from testbed.procfs import descriptors_of, has_ended  # noqa: E402
 from testbed.replication import link_is_up  # noqa: E402
@@ -679,7 +679,7 @@ class Exchange(SnapshotTest):
 class Stalls(SnapshotTest):
     def test_others_are_served_beside_a_save(self):
         server = self.start(rdb_key_save_delay=20)
-        server.ask("DEBUG", "POPULATE", "100000")
+        server.ask("DEBUG", "POPULATE", sized(25_000, 100_000))
         server.ask("BGSAVE")
         answers = 0
         with server.connect() as connection:

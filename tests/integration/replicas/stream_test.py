@@ -20,7 +20,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from diffing.commands import KEYS_GROUP, STRINGS, TRANSACTIONS, random_command  # noqa: E402
 from diffing.effects import canonical, same_command  # noqa: E402
 from diffing.grammar import one  # noqa: E402
-from testbed import Server, reference_binary, request_bytes, server_binary, wait_until  # noqa: E402
+from testbed import Server, reference_binary, request_bytes, server_binary, sized, wait_until  # noqa: E402
 from testbed.psync import BareReplica  # noqa: E402
 from testbed.replication import digest, server_of, wait_same_data, follow  # noqa: E402
 from testbed.resp import parse_reply  # noqa: E402
@@ -254,7 +254,7 @@ class Streams(unittest.TestCase):
 
     def test_random_writes(self):
         seed = os.environ.get("SKEIN_STREAM_SEED", "1")
-        count = int(os.environ.get("SKEIN_STREAM_COUNT", "12000"))
+        count = int(os.environ.get("SKEIN_STREAM_COUNT", sized(4000, 12000)))
         print(f"stream seed {seed}, {count} commands", flush=True)
         source = random.Random(f"stream {seed}")
         in_part = 400
