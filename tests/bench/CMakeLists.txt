@@ -1,8 +1,6 @@
-# A load generator and a latency probe for the scripts in this directory.
+# The programs for the scripts in this directory.
 add_executable(skein-loadgen loadgen.cc)
 target_link_libraries(skein-loadgen PRIVATE skein_flags ssl crypto)
-add_executable(skein-probe probe.cc)
-target_link_libraries(skein-probe PRIVATE skein_flags)
 add_executable(skein-delay packet_delay.cc)
 target_link_libraries(skein-delay PRIVATE skein_flags)
 # stalls.py preloads this library into each server.

@@ -60,18 +60,3 @@ def load(server, *arguments):
     if done.returncode != 0:
         raise SystemExit(f"{' '.join(words)}\n{done.stdout}{done.stderr}")
     return json.loads(done.stdout)
-
-
-def start_probe(server, *arguments):
-    """skein-probe, once it says it is ready; finish_probe ends it."""
-    words = ["taskset", "-c", CLIENT_CORE, str(BUILD / "bin" / "skein-probe"), arguments[0], server.host,
-             str(server.port), *(str(word) for word in arguments[1:])]
-    probe = subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-    if probe.stdout.readline() != "ready\n":
-        raise SystemExit(f"{' '.join(words)} did not get ready")
-    return probe
-
-
-def finish_probe(probe):
-    output, _ = probe.communicate()
-    return json.loads(output)

@@ -8,8 +8,9 @@ The script prints seconds and the ratio. "mixed" combines all types in one datas
 """
 
 import argparse
+import time
 
-from replication import full_sync, launch, load_at_start, save_in_background
+from bench_servers import Server, reference_binary, skein_binary, wait_until
 from type_memory import Shape, fill, scaled
 
 # The counts of collections and elements are for scale 1. Each shape's name is its key prefix.
@@ -25,6 +26,58 @@ SHAPES = {
     "long lists": Shape("list", 10, 100_000, 16),
     "streams": Shape("stream", 10, 100_000, 8),
 }
+
+
+def launch(kind):
+    """Returns a server that has not been started yet. `kind` is "skein" or "redis"."""
+    return Server(skein_binary() if kind == "skein" else reference_binary(), appendonly="no", repl_diskless_sync_delay=0)
+
+
+def poll_until(condition, timeout=180):
+    """Returns the seconds until the condition holds. It polls more often than the test bed, for a precise result."""
+    start = time.monotonic()
+    while not condition():
+        if time.monotonic() - start > timeout:
+            raise SystemExit(f"timed out after {timeout} s")
+        time.sleep(0.005)
+    return time.monotonic() - start
+
+
+def save_in_background(server):
+    """Returns the seconds from BGSAVE until INFO shows that it has finished."""
+    with server.connect() as client:
+        client.ask("BGSAVE")
+        seconds = poll_until(lambda: b"rdb_bgsave_in_progress:0" in client.ask("INFO", "persistence"))
+        if b"rdb_last_bgsave_status:ok" not in client.ask("INFO", "persistence"):
+            raise SystemExit(f"BGSAVE failed:\n{server.log()[-1000:]}")
+    return seconds
+
+
+def full_sync(kind, primary, keys):
+    """Returns the seconds from REPLICAOF on an empty replica until its link is up."""
+    replica = launch(kind).start()
+    try:
+        with replica.connect() as client:
+            client.ask("REPLICAOF", primary.host, primary.port)
+            seconds = poll_until(lambda: b"master_link_status:up" in client.ask("INFO", "replication"))
+            if client.ask("DBSIZE") != keys:
+                raise SystemExit(f"{kind}: {client.ask('DBSIZE')} keys instead of {keys}")
+        return seconds
+    finally:
+        replica.stop()
+
+
+def load_at_start(server, keys):
+    """Returns the seconds from the start of the process until its first PONG."""
+    server.launch()
+    start = time.monotonic()
+    wait_until(server.connect, 10, "a connection").close()
+    with server.connect(timeout=120) as client:
+        poll_until(lambda: client.request("PING") == b"+PONG\r\n")
+        seconds = time.monotonic() - start
+        if client.ask("DBSIZE") != keys:
+            raise SystemExit(f"loaded {client.ask('DBSIZE')} keys instead of {keys}")
+    return seconds
 
 
 def measure(kind, names, args):
