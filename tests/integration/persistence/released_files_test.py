@@ -17,7 +17,7 @@ from testbed.backups import run_tool  # noqa: E402
 from testbed.clusters import info  # noqa: E402
 from testbed.namespaces import run_on_hosts  # noqa: E402
 from testbed.replication import syncs, wait_caught_up  # noqa: E402
-from testbed.stored_files import ARCHIVES, TAR, Deployments, read_data, read_node, read_sentinel, read_settings, read_users  # noqa: E402
+from testbed.stored_files import ARCHIVES, RELEASES, TAR, Deployments, read_data, read_node, read_sentinel, read_settings, read_users  # noqa: E402
 from testbed.sync import configure, wait_reply  # noqa: E402
 
 
@@ -132,7 +132,7 @@ class Groups:
 def main(namespaces):
     if not namespaces:
         return 0
-    for release in sorted(path.name.removesuffix(".tar.xz") for path in ARCHIVES.glob("*.tar.xz")):
+    for release in RELEASES:
         firsts = {Files: "preview-1", AofsAndSentinels: "preview-2", Backups: "0.1.0", Groups: "0.2.0"}
         parts = [part for part, first in firsts.items() if Deployments(release, None).since(first)]
         name = "From_" + release.replace(".", "_").replace("-", "_")
