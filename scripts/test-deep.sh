@@ -14,6 +14,7 @@ cd "$root"
 # shellcheck source=scripts/test-steps.sh
 . scripts/test-steps.sh
 results=$root/build/deep
+previous=$root/build/releases/901008ad  # Release 0.4.0, the oldest from which a rolling upgrade is supported.
 
 deep_tidy() { scripts/tidy.sh; }
 
@@ -157,8 +158,8 @@ deep_faults() {
   run_unskipped fault_runner/run.py sick
   run_unskipped fault_runner/run.py lossy
   run_unskipped fault_runner/run.py overload
-  build_release 55edf33c
-  SKEIN_PREVIOUS=$root/build/releases/55edf33c/skein-server run_unskipped fault_runner/run.py random
+  build_previous
+  run_unskipped fault_runner/run.py random
 }
 
 # 40 schedules of ordinary failures, in which Skein must serve wherever Redis does unless the guide gives a reason.
@@ -249,21 +250,22 @@ deep_families() {
   return $status
 }
 
-# build_release COMMIT [packages]: builds build/releases/COMMIT/skein-server from the git history, unless it exists.
+# build_previous [packages]: builds that release from the git history, unless it exists, and exports its server as SKEIN_PREVIOUS.
 # Packages are installed in systems without the compiler's libraries, so their server is portable.
-build_release() {
-  local cache=$root/build/releases/$1
-  [ ! -x "$cache/skein-server" ] || { [ -n "${2:-}" ] && [ ! -d "$cache/packages" ]; } || return 0
-  git cat-file -e "$1^{commit}" || { echo "Release $1 is not in the git history. Use a full clone."; return 1; }
+build_previous() {
+  local cache=$previous commit=${previous##*/}
+  export SKEIN_PREVIOUS=$cache/skein-server
+  [ ! -x "$cache/skein-server" ] || { [ -n "${1:-}" ] && [ ! -d "$cache/packages" ]; } || return 0
+  git cat-file -e "$commit^{commit}" || { echo "Release $commit is not in the git history. Use a full clone."; return 1; }
   rm -rf "$cache/source"
   git clone --quiet --shared --no-checkout . "$cache/source"
-  git -C "$cache/source" checkout --quiet --detach "$1"
-  # Warnings are off, because some releases treat those of a newer compiler as errors.
-  cmake -S "$cache/source" --preset release -DSKEIN_TESTS=OFF -DCMAKE_CXX_FLAGS=-w ${2:+-DSKEIN_PORTABLE=ON} >/dev/null
+  git -C "$cache/source" checkout --quiet --detach "$commit"
+  # Warnings are off, because the release may treat those of a newer compiler as errors.
+  cmake -S "$cache/source" --preset release -DSKEIN_TESTS=OFF -DCMAKE_CXX_FLAGS=-w ${1:+-DSKEIN_PORTABLE=ON} >/dev/null
   cmake --build "$cache/source/build/release" --target skein-server -j "$cores"
-  if [ -n "${2:-}" ]; then
+  if [ -n "${1:-}" ]; then
     # The package version has this time, and must be lower than that of the current build.
-    touch --date "$(git log -1 --format=%cI "$1")" "$cache/source/build/release/bin/skein-server"
+    touch --date "$(git log -1 --format=%cI "$commit")" "$cache/source/build/release/bin/skein-server"
     # The release's own packaging requires Debian's cmake and build-essential, which need not be installed.
     mkdir -p "$cache/source/config/dpkg"
     echo no-check-builddeps >"$cache/source/config/dpkg/buildpackage.conf"
@@ -278,40 +280,26 @@ run_unskipped() {
   /usr/bin/python3 "tests/integration/$1" "${@:2}" 2>&1 | awk '{ print } /^SKIPPED / { skipped = 1 } END { exit skipped }'
 }
 
-# Rolling upgrades from each release that supports one, replication to that release, and restarts in a mixed cluster.
+# Rolling upgrades from the previous release, replication to it, restarts in a mixed cluster, and a downgrade.
 deep_upgrade() {
-  local commit status=0
+  local status=0
   build release skein-server
-  for commit in ee09a142 55edf33c d17807b4 413ed43c; do
-    build_release $commit
-    export SKEIN_PREVIOUS=$root/build/releases/$commit/skein-server
-    echo "== $commit: $("$SKEIN_PREVIOUS" --version)"
-    # Since 0.3.0, an election needs no fallback to offsets.
-    [ $commit = ee09a142 ] || run_unskipped failover/best_candidate_test.py MixedShards || status=1
-    run_unskipped replicas/newer_writes_test.py || status=1
-    [ $commit != 55edf33c ] || run_unskipped modules/json_paths_test.py Versions || status=1
-    [ $commit != ee09a142 ] || run_unskipped process/released_interfaces_test.py || status=1
-    if [[ $commit == @(ee09a142|55edf33c) ]]; then
-      run_unskipped persistence/previous_release_test.py || status=1
-      run_unskipped fault_runner/run.py downgrade || status=1
-    else
-      run_unskipped modules/peers_test.py OlderReplicas InACluster || status=1
-    fi
-    run_unskipped sync/sync_operations_test.py Upgrades.test_from_the_previous_release || status=1
-    [ $commit != 413ed43c ] || continue  # It has no synchronous replication.
-    run_unskipped sync/sync_operations_test.py Upgrades.test_from_the_previous_release_with_sync_on MixedRestarts || status=1
-  done
-  build_release 901008ad
-  SKEIN_PREVIOUS=$root/build/releases/901008ad/skein-server run_unskipped slots/replica_reads_test.py -k earlier_release || status=1
+  build_previous
+  run_unskipped sync/sync_operations_test.py -k previous_release || status=1
+  run_unskipped slots/replica_reads_test.py -k earlier_release || status=1
+  run_unskipped replicas/newer_writes_test.py || status=1
+  run_unskipped process/released_interfaces_test.py || status=1
+  run_unskipped persistence/previous_release_test.py || status=1
+  run_unskipped fault_runner/run.py downgrade || status=1
   return $status
 }
 
-# 90 minutes of faults on production deployments that start as 0.3.0. They must lose nothing and leak nothing.
+# 90 minutes of faults on production deployments that start with the previous release. They must lose nothing and leak nothing.
 deep_soak() {
   build release skein-server
-  build_release ee09a142
+  build_previous
   run_unskipped fault_runner/bulk_test.py
-  SKEIN_PREVIOUS=$root/build/releases/ee09a142/skein-server run_unskipped fault_runner/run.py soak
+  run_unskipped fault_runner/run.py soak
 }
 
 # The packages under a real systemd, the image by the steps of its Dockerfile, and a build on Debian 13.
@@ -324,8 +312,8 @@ deep_packages() {
 # A production group and cluster that start with the last release's packages, through the guide's pages and reboots.
 deep_lifecycle() {
   build release skein-server
-  build_release ee09a142 packages
-  export SKEIN_PREVIOUS_PACKAGES=$root/build/releases/ee09a142/packages
+  build_previous packages
+  export SKEIN_PREVIOUS_PACKAGES=$previous/packages
   run_unskipped manual/lifecycle_test.py Group
   run_unskipped manual/lifecycle_test.py Cluster
 }
@@ -334,11 +322,8 @@ deep_lifecycle() {
 deep_kubernetes() {
   local tools=$root/build/kubernetes tests=tests/integration/kubernetes
   build release skein-server
-  build_release d17807b4
-  build_release 55edf33c
-  build_release ee09a142
-  export SKEIN_RELEASED=$root/build/releases/55edf33c/skein-server SKEIN_LAST=$root/build/releases/ee09a142/skein-server
-  export PATH=$tools/bin:$PATH SKEIN_SERVER=$root/build/release/bin/skein-server SKEIN_PREVIOUS=$root/build/releases/d17807b4/skein-server
+  build_previous
+  export PATH=$tools/bin:$PATH SKEIN_SERVER=$root/build/release/bin/skein-server
   if ! hash etcd kube-apiserver kube-scheduler kube-controller-manager kubectl helm; then
     command -v micromamba >/dev/null || { echo "Put those programs or micromamba on the PATH."; return 1; }
     micromamba create -y -p "$tools" -c conda-forge etcd kubernetes-server=1.34 kubernetes-client=1.34 kubernetes-helm=4

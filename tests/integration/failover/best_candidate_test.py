@@ -1,8 +1,5 @@
 #!/usr/bin/python3
-"""Which node continues an asynchronous shard when the copies of its data differ.
-
-The older server is $SKEIN_PREVIOUS, or else redis-server.
-"""
+"""Which node continues an asynchronous shard when the copies of its data differ."""
 
 import os
 import re
@@ -18,7 +15,7 @@ from testbed.node_views import shards_entry  # noqa: E402
 from testbed.replication import wait_caught_up  # noqa: E402
 from testbed.sync import OK, pause, request, resume, wait_finding, wait_info, wait_log, wait_reply  # noqa: E402
 
-OLDER = os.environ.get("SKEIN_PREVIOUS") or reference_binary()
+OLDER = reference_binary()
 
 
 class ShardTest(unittest.TestCase):

@@ -2,7 +2,7 @@
 
 from functools import partial
 
-from .requirements import AOF, BUS, CLUSTER, CURRENT, FILES, HAS_PREVIOUS, MIXED, ONE_KEYSPACE, SHARED_SETTINGS, SKEIN, SYNC_CLUSTER, UPGRADES
+from .requirements import AOF, BUS, CLUSTER, FILES, HAS_PREVIOUS, MIXED, ONE_KEYSPACE, SHARED_SETTINGS, SKEIN, SYNC_CLUSTER, UPGRADES
 from .steps import advice, membership, migrations, restarts, restores, settings
 from .trial import Step
 
@@ -16,12 +16,12 @@ ACTIONS = {
     "downgrade-all": Step(restarts.downgrade_all, [HAS_PREVIOUS], verifies_bulk_data=True),
 
     "add-then-remove-node": Step(membership.add_then_remove, [ONE_KEYSPACE]),
-    "add-used-node": Step(membership.add_used_node, [CLUSTER, SHARED_SETTINGS, CURRENT]),
+    "add-used-node": Step(membership.add_used_node, [CLUSTER, SHARED_SETTINGS, SKEIN]),
     "replace-node": Step(membership.replace),
     "move-node": Step(membership.move_to_another_host),
     "swap-replicas": Step(membership.swap_replicas, [CLUSTER], spreads_primaries=True),
     "lose-nodes-conf": Step(membership.lose_identity, [BUS]),
-    "add-then-remove-shard": Step(membership.add_then_remove_shard, [CLUSTER, CURRENT], moves_slots=True, spreads_primaries=True),
+    "add-then-remove-shard": Step(membership.add_then_remove_shard, [CLUSTER, SKEIN], moves_slots=True, spreads_primaries=True),
     "migrate": Step(migrations.migrate, [CLUSTER, SKEIN], moves_slots=True, spreads_primaries=True),
     "reshard": Step(migrations.reshard, [CLUSTER], moves_slots=True, spreads_primaries=True),
 
@@ -30,12 +30,12 @@ ACTIONS = {
                                   cuts_power=True, spreads_primaries=True),
     "restore-dumps": Step(restores.restore_collected_dumps, [ONE_KEYSPACE, FILES, SKEIN], spreads_primaries=True),
     "place-dump": Step(restores.place_dump, [FILES, SKEIN], spreads_primaries=True),
-    "place-dump-carelessly": Step(restores.place_dump_carelessly, [FILES, CURRENT], spreads_primaries=True),
+    "place-dump-carelessly": Step(restores.place_dump_carelessly, [FILES, SKEIN], spreads_primaries=True),
 
     "apply": Step(settings.apply_changes, [SHARED_SETTINGS]),
-    "toggle-shared-settings": Step(settings.toggle_shared_settings, [SHARED_SETTINGS, CURRENT]),
+    "toggle-shared-settings": Step(settings.toggle_shared_settings, [SHARED_SETTINGS, SKEIN]),
     "toggle-persistence": Step(settings.toggle_persistence),
-    "abandon-aof": Step(settings.abandon_aof, [AOF, CURRENT]),
+    "abandon-aof": Step(settings.abandon_aof, [AOF, SKEIN]),
     "toggle-sync": Step(settings.toggle_sync, [CLUSTER, SKEIN]),
     "toggle-quorum": Step(settings.toggle_quorum, [SYNC_CLUSTER]),
     "toggle-feature": Step(settings.toggle_feature, [SKEIN]),
@@ -43,6 +43,6 @@ ACTIONS = {
     "toggle-secret": Step(settings.toggle_secret, [BUS, SKEIN]),
 
     "advice-after-crashes": Step(advice.after_crashes, [ONE_KEYSPACE, SKEIN]),
-    "advice-after-lost-nodes-conf": Step(advice.after_lost_identity, [BUS, CURRENT]),
+    "advice-after-lost-nodes-conf": Step(advice.after_lost_identity, [BUS, SKEIN]),
     "advice-after-abandoned-reshard": Step(advice.after_abandoned_reshard, [CLUSTER, SKEIN], moves_slots=True, spreads_primaries=True),
 }

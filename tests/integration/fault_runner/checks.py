@@ -11,13 +11,13 @@ from collections.abc import Callable, Iterator
 from testbed.migration import FINISHED, hidden_keys, jobs
 
 from .dataset import MOVING_SLOTS
-from .deployments import Program, Shape
+from .deployments import Shape
 from .history import TOKEN
 from .nodes import Finding, Kind, Node
 from .order import Status
 from .topology import log
 from .trial import Trial
-from .verdicts import NEEDS_KEPT_COPY, RESYNCED, Persistence, explain_loss, is_guaranteed, may_discard_data
+from .verdicts import NEEDS_KEPT_COPY, Persistence, explain_loss, is_guaranteed, may_discard_data
 
 
 def has_guarantee(trial: Trial, tag: str) -> bool:
@@ -37,9 +37,7 @@ def check_losses(trial: Trial) -> Iterator[str]:
 
 def check_last_copies(trial: Trial) -> Iterator[str]:
     """A write that the shard gave up while a node still had it is in a kept copy."""
-    # A replica of the previous release keeps no copy when it resyncs from a stale primary.
-    reasons = set(NEEDS_KEPT_COPY) - ({RESYNCED} if Program.PREVIOUS in trial.topology.deployment.programs else set())
-    needed = {loss.token for seen, loss in trial.observer.losses if loss.token and explain_loss(seen, loss.write) in reasons}
+    needed = {loss.token for seen, loss in trial.observer.losses if loss.token and explain_loss(seen, loss.write) in NEEDS_KEPT_COPY}
     for node in trial.topology.data_nodes if needed else ():
         for path in node.kept_copies():
             needed -= set(TOKEN.findall(path.read_bytes()))
@@ -132,8 +130,7 @@ def expects_copy(trial: Trial, node: Node, finding: Finding) -> bool:
     if trial.topology.persistence is Persistence.CACHE and any(
             seen.persistence is not Persistence.CACHE and each.has_dump for seen in observations for each in seen.downtimes_of(node.number)):
         return True
-    # A full sync from the previous release does not show where its data comes from, and its primaries expire keys after a handover.
-    return trial.has_placed_files or trial.has_run_previous or any(map(may_discard_data, observations))
+    return trial.has_placed_files or any(map(may_discard_data, observations))
 
 
 def check_no_false_warnings(trial: Trial) -> Iterator[str]:

@@ -8,7 +8,6 @@ import signal
 import time
 from collections.abc import Callable, Iterator, Sequence
 
-from .deployments import Program
 from .hosts import Host
 from .nodes import Node, remove
 from .topology import REPAIR_SECONDS, REQUEST_ERRORS, Topology, Violation, log
@@ -132,10 +131,10 @@ class Injector:
 
     @contextlib.contextmanager
     def tolerating_exits(self, *nodes: Node) -> Iterator[None]:
-        """An asynchronous or older replica that cannot write its files exits by design, and may do so until it has retried the write."""
+        """An asynchronous replica that cannot write its files exits by design, and may do so until it has retried the write."""
         topology, started = self._topology, time.monotonic()
         for node in nodes:
-            node.must_run = topology.is_synchronous and topology.deployment.programs == (Program.SKEIN,)
+            node.must_run = topology.is_synchronous
         yield
         for node in nodes:
             topology.wait(lambda: not node.running() or node.info("persistence")["aof_last_write_status"] == "ok", f"{node} to write its AOF again",
@@ -155,8 +154,7 @@ class Injector:
                 remove(node.dump)
             dump = node.dump.read_bytes() if node.dump.exists() else b""
             keeps_until = durable_until(persistence, cause, started, self._snapshot_time(dump))
-            self._stops[node] = Downtime(node.number, cause, started, keeps_until=keeps_until, has_dump=bool(dump),
-                                         runs_previous_release=node.binary == Program.PREVIOUS.path)
+            self._stops[node] = Downtime(node.number, cause, started, keeps_until=keeps_until, has_dump=bool(dump))
             self.downtimes.append(self._stops[node])
 
     @contextlib.contextmanager

@@ -14,11 +14,8 @@ SKEIN: Requirement = lambda deployment, _: not deployment.is_reference
 MIXED: Requirement = lambda deployment, _: Program.PREVIOUS in deployment.programs
 UPGRADES: Requirement = lambda deployment, _: deployment.upgrades_from is not None
 HAS_PREVIOUS: Requirement = lambda deployment, files: MIXED(deployment, files) or UPGRADES(deployment, files)
-# The previous release is known to fail the step.
-CURRENT: Requirement = lambda deployment, _: deployment.programs == (Program.SKEIN,)
 # Only synchronous shards promise to serve despite a sick host. A reference is only measured.
-SICK_HOST_RULE: Requirement = lambda deployment, files: deployment.is_reference or CURRENT(deployment, files) and (
-    deployment.shape is Shape.GROUP or SYNC_CLUSTER(deployment, files))
+SICK_HOST_RULE: Requirement = lambda deployment, files: deployment.is_reference or deployment.shape is Shape.GROUP or SYNC_CLUSTER(deployment, files)
 
 AOF: Requirement = lambda _, persistence: PERSISTENCE_OPTIONS[persistence]["appendonly"] == "yes"
 FILES: Requirement = lambda _, persistence: persistence not in (Persistence.NONE, Persistence.CACHE)

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from testbed import request_bytes
 
 from .dataset import Dataset
-from .deployments import Deployment, Program
+from .deployments import Deployment
 from .injector import Injector
 from .nodes import Node
 from .observer import Observer
@@ -67,7 +67,6 @@ class Trial:
         self.counts: collections.Counter[str] = collections.Counter()  # Of this step, by column of the report.
         self.transactions: dict[str, ShardHistory] = {}  # Of this step, by hash tag.
         self.has_placed_files = False  # In this step.
-        self.has_run_previous = False  # In this step, on any node. It always counts for a mixed deployment.
         self.sickness_violations: list[str] = []  # In this step.
         self._interval = 1 / rate
 
@@ -81,7 +80,6 @@ class Trial:
         for node in topology.nodes if topology.deployment.is_reference else ():
             node.disk.flush()  # Redis does not fsync nodes.conf after CLUSTER REPLICATE.
         self.counts, self.has_placed_files, self.sickness_violations = collections.Counter(steps=1), False, []
-        self.has_run_previous = Program.PREVIOUS in topology.programs
         self._seed, self._shard = seed, rng.choice(topology.shards)
         self.observer = Observer(topology, self.injector, self.dataset, number, name)
         for appends in self.dataset.home:

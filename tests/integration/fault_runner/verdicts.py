@@ -84,7 +84,6 @@ class Downtime:
     end: float = math.inf
     keeps_until: float = math.inf  # The node must keep the writes that it had and that were acknowledged until then.
     has_dump: bool = False
-    runs_previous_release: bool = False
 
 
 @dataclasses.dataclass
@@ -240,9 +239,9 @@ def explain_loss(seen: Observation, write: Write) -> Reason | None:
     if not seen.downtimes or is_guaranteed(seen):
         return None
     if write.is_deletion and seen.persistence == Persistence.CACHE and not seen.synchronous and not seen.uses_sentinel:
-        # As in Redis, only a primary serves the outdated file of a full sync. Before 0.4.0, a replica could take over with it.
+        # As in Redis, only a primary serves the outdated file of a full sync.
         primaries = {seen.primary, *(each.node for each in seen.downtimes if seen.wrote_alone(each.node, before=each.start))}
-        has_served_dump = any(each.has_dump and (each.node in primaries or each.runs_previous_release) for each in seen.downtimes)
+        has_served_dump = any(each.has_dump and each.node in primaries for each in seen.downtimes)
         if not seen.could_hand_over(seen.primary) and not has_served_dump:
             return None
     first = min(seen.downtimes, key=lambda each: each.start)

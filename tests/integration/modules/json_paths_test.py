@@ -1,8 +1,5 @@
 #!/usr/bin/python3
-"""Patterns and escapes in JSON paths, and their meaning in the files and streams of version 0.2.0.
-
-The other server in the replication test is $SKEIN_PREVIOUS, or else the one under test.
-"""
+"""Patterns and escapes in JSON paths, and their meaning in the files of version 0.2.0 and in the replication stream."""
 
 import json
 import os
@@ -15,7 +12,7 @@ import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 
-from testbed.modules import BOTH, ModuleTest  # noqa: E402
+from testbed.modules import ModuleTest  # noqa: E402
 from testbed.replication import follow, wait_caught_up  # noqa: E402
 from testbed.servers import REPOSITORY  # noqa: E402
 
@@ -113,19 +110,18 @@ class Versions(ModuleTest):
             self.assertEqual(expected, {key: json.loads(server.ask("JSON.GET", key)) for key in expected})
             self.assertEqual([{"José": i % 2} for i in range(100_000)], json.loads(server.ask("JSON.GET", "long")))
 
-    def test_both_versions_read_a_stream_alike(self):
-        for binaries in ((None, os.environ.get("SKEIN_PREVIOUS")), (os.environ.get("SKEIN_PREVIOUS"), None)):
-            primary, replica = (self.server(binary, builtin_modules=BOTH) for binary in binaries)
-            follow(replica, primary)
-            primary.ask("JSON.SET", "k", "$", json.dumps({"pad": "x" * 1000}))
-            for name in NAMES:
-                path = f"$[{json.dumps(name)}]"
-                primary.ask("JSON.SET", "k", path, json.dumps(NAMES))
-                primary.ask("JSON.DEL", "k", f"{path}[?(@ != {json.dumps(name)})]")
-                primary.ask("JSON.STRAPPEND", "k", path + r'[?(@ =~ "\u00e9\b")]', '"!"')
-            wait_caught_up(primary, replica)
-            self.assertEqual(primary.ask("JSON.GET", "k"), replica.ask("JSON.GET", "k"))
-            self.assertEqual("1", primary.info()["sync_full"])
+    def test_a_replica_reads_the_stream_alike(self):
+        primary, replica = self.server(), self.server()
+        follow(replica, primary)
+        primary.ask("JSON.SET", "k", "$", json.dumps({"pad": "x" * 1000}))
+        for name in NAMES:
+            path = f"$[{json.dumps(name)}]"
+            primary.ask("JSON.SET", "k", path, json.dumps(NAMES))
+            primary.ask("JSON.DEL", "k", f"{path}[?(@ != {json.dumps(name)})]")
+            primary.ask("JSON.STRAPPEND", "k", path + r'[?(@ =~ "\u00e9\b")]', '"!"')
+        wait_caught_up(primary, replica)
+        self.assertEqual(primary.ask("JSON.GET", "k"), replica.ask("JSON.GET", "k"))
+        self.assertEqual("1", primary.info()["sync_full"])
 
 
 if __name__ == "__main__":

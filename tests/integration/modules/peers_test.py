@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """JSON documents and Bloom filters beside servers that lack them, or whose commands have other effects.
 
-The server without modules is $SKEIN_PREVIOUS, or else redis-server. No package has Redis or Valkey with the modules, so scripted sockets
+The server without modules is redis-server. No package has Redis or Valkey with the modules, so scripted sockets
 stand in for those.
 """
 
@@ -27,7 +27,7 @@ from testbed.resp import request_bytes  # noqa: E402
 from testbed.slots import slot_of  # noqa: E402
 from testbed.waiting import patience  # noqa: E402
 
-OLDER = os.environ.get("SKEIN_PREVIOUS") or reference_binary()
+OLDER = reference_binary()
 KNOWN, UNKNOWN = b"-ERR wrong number of arguments\r\n", b"-ERR unknown command\r\n"
 VALKEY = {"PSYNC": b"+FULLRESYNC " + b"a" * 40 + b" 0\r\n$18\r\nREDIS0009\xff" + bytes(8), "REPLCONF ACK": b""}
 REDIS_8 = VALKEY | {"REPLCONF version": b"-ERR Unrecognized REPLCONF option: version\r\n", "DELIFEQ": UNKNOWN, "XNACK": KNOWN,

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Everything that an earlier release writes opens whole in this release, and the reverse holds for a downgrade.
 
-$SKEIN_PREVIOUS is the server of 0.2.0 or later. The deep part `upgrade` builds it and runs this file.
+$SKEIN_PREVIOUS is the server of 0.4.0. The deep part `upgrade` builds it and runs this file.
 """
 
 import pathlib

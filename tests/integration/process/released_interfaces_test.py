@@ -28,6 +28,8 @@ from testbed.sync import request, wait_info  # noqa: E402
 from testbed.tls import usual  # noqa: E402
 
 MODULES = {"builtin_modules": ["json", "bloom"]}
+# CHANGELOG.md has an upgrade step for each of these.
+REMOVED = {"kSyncLeaseUnsupported"}
 Facts = Iterator[tuple[object, ...]]
 
 
@@ -85,7 +87,7 @@ class Interfaces(unittest.TestCase):
         """`at_least` guards against a collector that finds too little."""
         before, now = set(collect(PREVIOUS)), set(collect(server_binary()))
         self.assertGreaterEqual(len(before), at_least)
-        self.assertEqual([], sorted(map(repr, before - now)))
+        self.assertEqual([], sorted(map(repr, before - now - REMOVED)))
 
     def test_commands(self) -> None:
         def collect(binary: str) -> Facts:

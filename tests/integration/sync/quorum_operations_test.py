@@ -1,8 +1,5 @@
 #!/usr/bin/python3
-"""Operating a cluster with `cluster-quorum nodes`: joining, slot commands, overrides and older servers.
-
-The older server is $SKEIN_PREVIOUS, or else redis-server.
-"""
+"""Operating a cluster with `cluster-quorum nodes`: joining, slot commands, overrides and Redis nodes."""
 
 import os
 import subprocess
@@ -18,7 +15,6 @@ from testbed.shards import healthy_roles  # noqa: E402
 from testbed.slots import slot_of  # noqa: E402
 from testbed.sync import OK, SyncTest, configure, has_input, pause, request, resume, wait_finding, wait_info, wait_reply  # noqa: E402
 
-PREVIOUS = os.environ.get("SKEIN_PREVIOUS")
 UNCONFIGURED = {"sync_replication": None, "cluster_quorum": None, "cluster_failback": None}
 
 
@@ -61,28 +57,17 @@ class NodeQuorum(SyncTest):
 
     def test_an_older_server_joins_only_after_the_switch_back(self):
         self.start_voting()
-        older = self.add_unconfigured(PREVIOUS or reference_binary())
+        older = self.add_unconfigured(reference_binary())
         self.primary.ask("CLUSTER", "MEET", older.host, older.port)
         self.assertIn(older.address, wait_finding(self.primary, "kQuorumUnsupported")["text"])
         self.assertNotIn(own_id(older), nodes(self.primary))
         saved = self.replica.folder / "nodes.conf"
         wait_until(lambda: "syncRecords v2," in saved.read_text(), 30, "the claim to be saved")
-        if PREVIOUS:
-            self.replica.kill()
-            self.assertEqual(1, subprocess.run([PREVIOUS, "--cluster-enabled", "yes", "--bind", self.replica.host, "--port", str(self.replica.port)],
-                                               cwd=self.replica.folder, capture_output=True, timeout=30).returncode)
-            self.replica.start()
         configure(self.servers[:3], "cluster-quorum", "primaries")
         wait_until(lambda: "v2," not in saved.read_text(), 30, "the old format")
         older.kill()
         older.start().ask("CLUSTER", "MEET", self.primary.host, self.primary.port)
         wait_until(lambda: own_id(older) in nodes(self.primary), 30, "the older server to join")
-        if PREVIOUS:
-            self.replica.kill()
-            self.replica.options |= {"cluster_quorum": None, "cluster-quorum": None}
-            self.replica.binary = PREVIOUS
-            self.replica.start()
-            wait_info(self.replica, ready=1, sync_replicas_in_sync=1)
 
     def test_slot_commands_wait_for_the_record(self):
         self.start_voting()

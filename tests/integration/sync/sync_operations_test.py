@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Turning synchronous replication on and off, upgrading to it, and changing a cluster that uses it.
 
-Set SKEIN_PREVIOUS to the skein-server of an earlier release to test a rolling upgrade from it.
+Set SKEIN_PREVIOUS to the skein-server of 0.4.0 to test a rolling upgrade from it.
 """
 
 import itertools
@@ -157,7 +157,6 @@ class Upgrades(SyncTest):
         self.launch([os.environ["SKEIN_PREVIOUS"]] * 4, save=[3600, 1], cluster_node_timeout=60_000)
         self.form()
         self.wait_in_sync()
-        has_read_lease = "sync_read_lease" in self.primary.info()
         with self.counting() as counter:
             # Each failover changes the shard record, with old and new nodes as its proposers and voters.
             for server in (self.replica, self.voters[0], self.voters[1], self.primary):
@@ -166,13 +165,27 @@ class Upgrades(SyncTest):
                 self.fail_over()
                 self.wait_in_sync()
                 counter.wait_progress()
-                if server is self.voters[1] and not has_read_lease:  # The primary is upgraded, but its replica is not.
-                    wait_info(self.primary, sync_read_lease="unsupported")
-                    self.assertIn(self.replica.address, wait_finding(self.primary, "kSyncLeaseUnsupported")["text"])
-                    wait_log(self.primary, "serves without a read lease")
-            wait_info(self.primary, sync_read_lease="held")
-            self.assertNotIn("kSyncLeaseUnsupported", findings(self.primary))
+                wait_info(self.primary, sync_read_lease="held")
             self.kill_primary()
+
+    def test_a_member_returns_as_redis(self):
+        """It keeps its node ID, but it can no longer acknowledge writes or grant the read lease."""
+        self.start(voters=2, cluster_node_timeout=60_000)
+        member, options = self.replica, self.replica.options
+        with self.counting() as counter:
+            member.ask("CLUSTER", "SAVECONFIG")
+            member.kill()
+            member.binary = reference_binary()
+            member.options = options | {"sync-replication": None, "cluster-failback": None}
+            wait_info(member.start(), master_link_status="up")
+            wait_info(self.primary, sync_replication_state="partial", sync_replicas_in_sync=0, sync_read_lease="not-needed")
+            wait_until(lambda: f"id={own_id(member)},addr={member.address},state=unsupported" in self.primary.info().values(), 30, "the new state")
+            counter.wait_progress()
+            member.kill()
+            member.binary, member.options = server_binary(), options
+            member.start()
+            self.wait_in_sync()
+            self.fail_over()
 
     def test_a_redis_replica_joins_later(self):
         self.start()

@@ -51,7 +51,6 @@ def install(trial: Trial, binary: str, node: Node) -> None:
     if node.binary != binary:
         trial.injector.shut_down(node)
         node.binary = binary
-        trial.has_run_previous = True
         trial.repair(f"with {binary} on {node}")
 
 
