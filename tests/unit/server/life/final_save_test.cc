@@ -44,7 +44,8 @@ TEST_F(LastSaving, AChildThatSavesOlderDataIsEndedFirst) {
 TEST_F(LastSaving, DataThatAreStillBeingLoadedDoNotReplaceTheirDump) {
   const std::string dump = dump_of("SET a 1");
   put("dump.rdb", dump);
-  ASSERT_TRUE(start({{"save", "3600 1"}}, [&] { EXPECT_TRUE(node_->final_save.save({.save = true})); }));
+  ASSERT_TRUE(
+      start({{"save", "3600 1"}}, [&] { EXPECT_TRUE(node_->final_save.save({.save = true}, false)); }));
   EXPECT_EQ(read_file("dump.rdb"), dump);
   EXPECT_EQ(values("a"), "1");
 }
