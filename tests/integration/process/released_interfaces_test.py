@@ -67,9 +67,9 @@ def describe_reports(role: str, server: Server) -> Facts:
                 yield from ((role, "INFO", name, part) for part in ["", *re.findall(r"([\w.]+)=", value)])
     page = get(server.options["metrics-port"], "/metrics").text
     for series in samples(page):
-        if not series.startswith("redis_errors_total"):
+        if not series.startswith(("redis_errors_total", "skein_doctor_finding{")):  # They exist only with an error or a finding.
             yield role, "metric", series.partition("{")[0], *re.findall(r'[{,](\w+)="', series)
-    yield from ((role, "type", *line) for line in re.findall(r"^# TYPE (?!redis_errors_total)(\w+) (\w+)", page, re.MULTILINE))
+    yield from ((role, "type", *line) for line in re.findall(r"^# TYPE (?!redis_errors_total|skein_doctor_finding )(\w+) (\w+)", page, re.MULTILINE))
     for path in "/healthz", "/readyz", "/primary":
         yield role, path, get(server.options["metrics-port"], path).status
 

@@ -17,7 +17,7 @@ import threading
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import request_bytes, wait_until  # noqa: E402
+from testbed import request_bytes, sized, wait_until  # noqa: E402
 from testbed.reference import TESTING_REDIS  # noqa: E402
 from testbed.replication import follow, server_of, wait_caught_up, wait_same_data  # noqa: E402
 from testbed.resp import Closed, Connection, parse_reply  # noqa: E402
@@ -72,6 +72,8 @@ class Reader:
                 with Connection(self.server.port, self.server.host, timeout=10) as client:
                     while not self._stop.is_set() and not self.wrong:
                         self._read(client)
+                        if self.reads > 10:
+                            self._stop.wait(sized(0.02, 0))  # The delay only saves CPU time.
             except (OSError, Closed):
                 self._stop.wait(0.01)  # it is being killed or started
 
