@@ -120,8 +120,8 @@ std::optional<Problem> writers_throttled(const NodeCondition& node) {
   return Problem{
       fmt::format("clients that pipeline writes are slowed down, because a replica in sync is {} ms behind",
                   node.throttling_lag->count()),
-      "none is needed during a bulk load. Otherwise, find the replica with the lowest offset in INFO "
-      "replication, and check its CPU, disk and network"};
+      "find the replica with the lowest offset in INFO "
+      "replication, and check its CPU, disk and network. During a bulk load, this is expected"};
 }
 
 std::optional<Problem> replica_too_old(const NodeCondition& node) {
