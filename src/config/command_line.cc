@@ -49,7 +49,7 @@ void add_restore_options(CLI::App& app, CommandLine& out) {
              "Restore an AOF up to its last FLUSHALL or FLUSHDB");
   add_value_option(app, "--slots", "<ranges>", "Restore only these empty slots, such as 0-5460,6000",
                    "ranges, such as 0-5460,6000", [&out](const std::string& value) {
-                     out.restored_slots = value;
+                     out.restored_slots = out.restored_slots ? *out.restored_slots + "," + value : value;
                      return true;
                    });
 }
@@ -269,10 +269,18 @@ Result<CommandLine> parse_fixed(FixedOptions& fixed, std::span<const std::string
 Result<std::vector<std::string>> parse_tool(const ToolSpec& tool, std::span<const std::string> words,
                                             CommandLine& out) {
   CLI::App app;
-  // There is no -h, because CLI11 would find it in a password such as "-hunter2".
-  app.set_help_flag("--help", "Print this text and exit");
+  app.set_help_flag();
   app.allow_extras();
+  if (!tool.operands.empty())
+    app.footer(
+        "The password is in REDISCLI_AUTH. The file and directives can also supply it, and TLS settings.");
   if (tool.add_options != nullptr) tool.add_options(app, out);
+  // After a directive, "--help" is its value. There is no -h, because CLI11 would find it in "-hunter2".
+  const auto is_value = [&](const std::string& before, const std::string& word) {
+    return word == "--help" && is_option(before) && app.get_option_no_throw(before) == nullptr;
+  };
+  if (std::adjacent_find(words.begin() + 2, words.end(), is_value) == words.end())
+    app.set_help_flag("--help", "Print this text and exit");
   out.task = tool.task;
   if (auto parsed = parse_options(app, words.subspan(2), out); !parsed) return parsed.error();
   if (out.task == CommandLine::Task::kShowHelp) {

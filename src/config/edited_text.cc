@@ -37,8 +37,9 @@ Result<std::string> normalize_text(std::string bytes) {
   for (int number = 1; !rest.empty(); ++number) {
     const std::string_view line = pop_trimmed_line(rest);
     if (line.contains('\0') && !line.starts_with('#'))
-      return Error(
-          fmt::format("line {} contains a zero byte; if the file is UTF-16, save it as UTF-8", number));
+      return Error(fmt::format(
+          "line {} contains a zero byte; if the file is UTF-16, save it as UTF-8. Otherwise it is damaged, as after a crash",
+          number));
   }
   return bytes;
 }

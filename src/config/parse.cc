@@ -371,6 +371,10 @@ class Loader {
   }
 
   static Error unknown(const std::string& name, const Origin& origin) {
+    // The text after "=" may be a password.
+    if (const auto equals = name.find('='); equals != std::string::npos)
+      return config_error(origin, name.substr(0, equals),
+                          "unknown directive; put a space before a value, not '='");
     const std::string_view near = nearest_directive(name);
     std::string reason = "unknown directive";
     if (!near.empty()) reason += "; did you mean '" + std::string(near) + "'?";

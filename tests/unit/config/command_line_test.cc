@@ -89,6 +89,15 @@ TEST(CommandLine, EachToolHasHelpWithOnlyItsOwnOptions) {
   }
 }
 
+TEST(CommandLine, HelpAfterADirectiveIsItsValue) {
+  EXPECT_EQ(options({"--backup", "a:1", "path", "--requirepass", "--help"}), "requirepass \"--help\" ");
+  EXPECT_EQ(parsed({"--backup", "a:1", "path", "--allow-incomplete", "--help"}).task, Task::kShowHelp);
+}
+
+TEST(CommandLine, RepeatedSlotRangesAddUp) {
+  EXPECT_EQ(parsed({"--restore", "a:1", "path", "--slots", "1", "--slots=3-4"}).restored_slots, "1,3-4");
+}
+
 TEST(CommandLine, ToolOptionsMayAppearAnywhere) {
   const CommandLine restore = parsed({"--restore", "--slots", "0-9", "a:1", "--allow-incomplete", "path",
                                       "a.conf", "--requirepass", "-hunter2", "--before-last-flush", "-"});

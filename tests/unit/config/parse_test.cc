@@ -150,6 +150,8 @@ TEST(Parse, WrongValuesAreShown) {
 TEST(Parse, NoLineIsCutAtAZeroByte) {
   EXPECT_EQ(refusal(std::string("maxmemory 1\0 000000\n", 20)),
             "a.conf:1: maxmemory: the line contains a zero byte");
+  EXPECT_EQ(refusal("requirepass=secret\n"),
+            "a.conf:1: requirepass: unknown directive; put a space before a value, not '='");
   EXPECT_EQ(refusal(std::string("port 1\0\n", 8)), "a.conf:1: port: the line contains a zero byte");
   EXPECT_EQ(refusal("port \"1\\x00\"\n"),
             "a.conf:1: port: argument couldn't be parsed into an integer: \"1\\x00\"");
