@@ -131,7 +131,7 @@ class MixedShards(ShardTest):
         for successor, former in ((older, primary), (primary, older)):
             successor.ask("CLUSTER", "FAILOVER")
             self.write("old", successor, former, lagging)
-            self.cluster.wait_agreed()
+            self.cluster.settle()
         self.block_syncs(lagging)
         self.write("new", primary, older)
         primary.kill()

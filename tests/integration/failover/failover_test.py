@@ -296,6 +296,7 @@ class AllStartEmpty(unittest.TestCase):
     def test_it_serves(self):
         with Cluster([SKEIN] * 6, **OPTIONS) as cluster:
             cluster.create(replicas=1)
+            cluster.settle()
             for number in range(50):
                 cluster.cli("-c", "-p", cluster.servers[0].port, "SET", f"key:{number}", "1")
             for server in cluster.servers:
@@ -321,8 +322,7 @@ class Migration(unittest.TestCase):
             spare.ask("CLUSTER", "MEET", cluster.servers[0].host, cluster.servers[0].port)
             wait_until(lambda: rich in nodes(spare) and nodes(spare)[rich]["slots"], 20, "the newcomer to know all")
             spare.ask("CLUSTER", "REPLICATE", rich)
-            cluster.wait_agreed()
-            wait_link_up(spare)
+            cluster.settle()
             # The first loses its only replica: one of the second's two comes.
             gone = next(ids[node] for node, row in rows.items() if row["master"] == lonely)
             gone.kill()

@@ -106,11 +106,10 @@ class PrimaryChanges(unittest.TestCase):
                                                                           "repl-diskless-sync-delay": 0}).start()
         self.addCleanup(cluster.stop)
         cluster.create(replicas=replicas)
+        cluster.settle()
         rows = nodes(cluster.servers[0])
         first = cluster.servers[0]
         mine = [server for server in cluster.servers if rows[own_id(server)]["master"] == own_id(first)]
-        for server in mine:
-            wait_link_up(server)
         return cluster, first, mine
 
     @deep

@@ -24,7 +24,7 @@ class LastCopy(unittest.TestCase):
         self.servers = self.enterContext(self.cluster).servers
         for server in self.servers:
             wait_info(server, ready=1)
-        self.cluster.wait_agreed()
+        self.cluster.settle()
         pairs = [sorted(shard.servers, key=lambda server: server.info()["role"]) for shard in find_shards(self.servers)]
         self.primaries, self.replicas = zip(*sorted(pairs, key=lambda pair: min(server.port for server in pair)))
         self.assertEqual(OK, request(self.primaries[0], "SET", "b", "before"))

@@ -65,6 +65,7 @@ class ThreeShards(unittest.TestCase):
                                                                 "repl-diskless-sync-delay": 0}).start()
         self.addCleanup(self.cluster.stop)
         self.cluster.create(replicas=self.replicas)
+        self.cluster.settle()
         self.first, self.second = self.cluster.servers[:2]
         self.id = own_id(self.first)
         self.key = key_of(self.first, "k")

@@ -20,6 +20,7 @@ class LostIdentity(unittest.TestCase):
         """Returns the fix that the node itself suggests."""
         self.cluster = self.enterContext(Cluster(count=3 + 3 * replicas, repl_diskless_sync_delay=0))
         self.cluster.create(replicas=replicas)
+        self.cluster.settle()
         *self.others, self.lone = self.cluster.servers
         self.keys = [shard.tag for shard in find_shards(self.cluster.servers)]
         self.assert_each_key(b"+OK\r\n", "SET", "v")

@@ -37,7 +37,7 @@ class ClusterTest(unittest.TestCase):
             wait_until(lambda replica=replica: own_id(first) in nodes(replica), 20, "the primary to be known")
             replica.ask("CLUSTER", "REPLICATE", own_id(first))
             wait_link_up(replica)
-        cluster.wait_agreed()
+        cluster.settle()
         return cluster
 
 

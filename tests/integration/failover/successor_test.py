@@ -31,8 +31,7 @@ class Shard(unittest.TestCase):
         for server in servers[1:]:
             self.primary.ask("CLUSTER", "MEET", server.host, server.port)
         wait_reply(self.replica, f"CLUSTER REPLICATE {own_id(self.primary)}", OK)
-        self.cluster.wait_agreed()
-        wait_info(self.replica, master_link_status="up")
+        self.cluster.settle()
         wait_reply(self.primary, "SET b kept", OK)
         wait_caught_up(self.primary, self.replica)
 
@@ -81,8 +80,7 @@ class Flaws(Shard):
         other = self.cluster.launch().wait_ready()
         other.ask("CLUSTER", "MEET", self.primary.host, self.primary.port)
         wait_reply(other, f"CLUSTER REPLICATE {own_id(self.primary)}", OK)
-        wait_info(other, master_link_status="up")
-        self.cluster.wait_agreed()
+        self.cluster.settle()
         flawed, fit = sorted((self.replica, other), key=own_id)  # The lower ID would win a tie.
         flawed.ask("CONFIG", "SET", "maxmemory", 1000)
         wait_finding(fit, "kCannotTakeOver")
@@ -128,11 +126,11 @@ class Restarts(Shard):
         self.replica.wait_rewritten()
         self.assertEqual(0, self.replica.terminate())
         snapshot = shutil.copytree(self.replica.folder, self.voter.folder / "snapshot")
-        wait_info(self.replica.start(), master_link_status="up")
-        self.cluster.wait_agreed()
+        self.replica.start()
+        self.cluster.settle()
         self.replica.ask("CLUSTER", "FAILOVER")
         wait_info(self.primary, master_link_status="up")
-        self.cluster.wait_agreed()
+        self.cluster.settle()
         for server in (self.primary, *self.cluster.servers[1:]):
             self.assertEqual(0, server.terminate())
         shutil.rmtree(self.replica.folder)

@@ -42,7 +42,7 @@ class UnvotedEpochs(unittest.TestCase):
         self.replica.ask("CLUSTER", "REPLICATE", own_id(self.primary))
         self.primary.ask("SET", self.key, "old")
         wait_caught_up(self.primary, self.replica)
-        self.cluster.wait_agreed()
+        self.cluster.settle()
 
     @beyond_redis
     def test_a_primary_with_the_epoch_of_its_successor_becomes_a_replica(self):
