@@ -72,16 +72,8 @@ class ThroughFailovers:
 
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster(cls.BINARIES, repl_diskless_sync_delay=0).start()
-        try:
-            cls.cluster.create(replicas=1)
-        except BaseException:
-            cls.cluster.stop()
-            raise
-
-    @classmethod
-    def tearDownClass(cls):
-        cls.cluster.stop()
+        cls.cluster = cls.enterClassContext(Cluster(cls.BINARIES, repl_diskless_sync_delay=0))
+        cls.cluster.create(replicas=1)
 
     def setUp(self):
         self.cluster.settle(timeout=60)

@@ -26,16 +26,8 @@ class ClientLibraries:
 
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster(count=6, password=cls.password).start()
-        try:
-            cls.cluster.create(replicas=1)
-        except BaseException:
-            cls.cluster.stop()
-            raise
-
-    @classmethod
-    def tearDownClass(cls):
-        cls.cluster.stop()
+        cls.cluster = cls.enterClassContext(Cluster(count=6, password=cls.password))
+        cls.cluster.create(replicas=1)
 
     def client(self, **options):
         nodes = [ClusterNode(server.host, server.port) for server in self.cluster.servers[:2]]

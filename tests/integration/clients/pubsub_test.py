@@ -116,17 +116,9 @@ class AcrossTheBus(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         skein, other = server_binary(), reference_binary()
-        cls.cluster = Cluster([skein, other, skein, skein, other, skein]).start()
-        try:
-            cls.cluster.create(replicas=1)
-            wait_until(cls.messages_reach_all_nodes, 20, "messages to reach all nodes")
-        except BaseException:
-            cls.cluster.stop()
-            raise
-
-    @classmethod
-    def tearDownClass(cls):
-        cls.cluster.stop()
+        cls.cluster = cls.enterClassContext(Cluster([skein, other, skein, skein, other, skein]))
+        cls.cluster.create(replicas=1)
+        wait_until(cls.messages_reach_all_nodes, 20, "messages to reach all nodes")
 
     @classmethod
     def messages_reach_all_nodes(cls):

@@ -56,17 +56,9 @@ class NewCluster(unittest.TestCase):
 class Messages(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster(**{"notify-cluster-wide": "yes", "notify-keyspace-events": "KA"}).start()
-        try:
-            cls.cluster.create(replicas=1)
-            cls.cluster.settle()
-        except BaseException:
-            cls.cluster.stop()
-            raise
-
-    @classmethod
-    def tearDownClass(cls):
-        cls.cluster.stop()
+        cls.cluster = cls.enterClassContext(Cluster(**{"notify-cluster-wide": "yes", "notify-keyspace-events": "KA"}))
+        cls.cluster.create(replicas=1)
+        cls.cluster.settle()
 
     def primaries(self):
         return [server for server in self.cluster.servers if server.info("replication")["role"] == "master"]

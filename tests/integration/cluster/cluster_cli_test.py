@@ -22,18 +22,10 @@ class ClusterCli:
 
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster(count=6, hosts=HOSTS, password=cls.password).start()
+        cls.cluster = cls.enterClassContext(Cluster(count=6, hosts=HOSTS, password=cls.password))
         cls.first = cls.cluster.servers[0]
-        try:
-            cls.created = cls.cluster.create(replicas=1)
-            cls.cluster.settle()
-        except BaseException:
-            cls.cluster.stop()
-            raise
-
-    @classmethod
-    def tearDownClass(cls):
-        cls.cluster.stop()
+        cls.created = cls.cluster.create(replicas=1)
+        cls.cluster.settle()
 
     def cli(self, *words, **options):
         return self.cluster.cli(*words, **options)
