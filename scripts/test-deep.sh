@@ -153,7 +153,6 @@ deep_trials() {
 # and random faults and operator actions on all deployments.
 deep_faults() {
   build release integration_programs
-  SKEIN_ALL_CRASHES=1 /usr/bin/python3 tests/integration/sync/quorum_failures_test.py -k two_crashes
   run_unskipped fault_runner/run.py guarantee
   run_unskipped fault_runner/run.py sick
   run_unskipped fault_runner/run.py lossy

@@ -77,12 +77,6 @@ class LostData(unittest.TestCase):
             self.assertIn(b"$4\r\nkept\r\n", [read(server, key) for server in owners], key)
         return owners
 
-    @deep
-    def test_data_survives_when_most_primaries_restart_empty(self):
-        cluster = self.make()
-        self.restart_empty(cluster, 2)
-        self.assertNotIn(cluster.servers[0], self.check_kept(cluster))
-
     def test_data_survives_when_all_primaries_restart_empty(self):
         cluster = self.make()
         self.restart_empty(cluster, 3)

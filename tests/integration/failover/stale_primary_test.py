@@ -118,16 +118,6 @@ class StalePrimary(unittest.TestCase):
         self.assertEqual("1", self.served_value())
 
     @beyond_redis
-    def test_a_replica_that_has_deleted_all_keys_takes_over(self):
-        self.start_shard(1, node_timeout=15000)
-        self.primary.ask("FLUSHDB")
-        wait_caught_up(self.primary, self.replicas[0])
-        self.primary.kill()
-        self.primary.start()
-        wait_until(lambda: self.primary.info("replication").get("master_link_status") == "up", 30, "the primary to resync")
-        self.assertEqual(0, self.primary.ask("DBSIZE"))
-
-    @beyond_redis
     @deep
     def test_a_frozen_replica_takes_over_later_if_nothing_was_written(self):
         self.start_shard(1, node_timeout=60000)

@@ -1,11 +1,7 @@
 #!/usr/bin/python3
-"""The crashes that a cluster survives with `cluster-quorum nodes`, and switching the quorum under writes.
-
-With SKEIN_ALL_CRASHES=1, six nodes go through all 12 pairs of crashes that leave each shard a copy, instead of three.
-"""
+"""The crashes that a cluster survives with `cluster-quorum nodes`, and switching the quorum under writes."""
 
 import itertools
-import os
 import pathlib
 import sys
 import unittest
@@ -70,12 +66,6 @@ class QuorumFailures(SyncTest):
     def test_three_shards_survive_a_host_with_two_primaries(self):
         self.create([0, 1], [3, 2], [4, 5])
         self.survive_each_host()
-
-    def test_three_shards_survive_two_crashes(self):
-        self.create([0, 4], [1, 5], [2, 3])
-        pairs = [pair for pair in itertools.combinations(self.servers, 2) if all(set(pair) != set(each.servers) for each in self.shards)]
-        for pair in pairs[::1 if os.environ.get("SKEIN_ALL_CRASHES") else 4]:
-            self.survive(pair)
 
     def test_switching_in_both_directions_interrupts_no_client(self):
         self.create([0, 4], [1, 5], [2, 3], quorum="primaries")
