@@ -154,7 +154,6 @@ class DatasetVersions(unittest.TestCase):
                 self.assertEqual(writes, "kNewerDataDiscarded" in findings(self.replica))
 
     @beyond_redis
-    @deep
     def test_a_sync_and_an_expiry_leave_the_recovery_open(self):
         self.restart_without_newest_replica()
         self.assertEqual("open", self.primary.info("everything")["recovery_state"])
