@@ -202,8 +202,9 @@ TEST_F(LayersTest, NoDeclarationInAdvancePointsTheWrongWay) {
     if (is_handler_parameter && named.layer == "command/table" && named.file.stem() == "flags") continue;
     const bool is_registered = named.name == "ModuleType" || named.name == "CommandSpec";
     if (is_registered && named.layer == "base" && named.file.stem() == "builtin_modules") continue;
-    // This file names the owners of shared facts, only to give them write access.
+    // These files name the owners of shared facts, only to give them write access.
     if (named.layer == "cluster/node" && named.file.stem() == "knowledge") continue;
+    if (named.layer == "cluster/gossip" && named.file.stem() == "health" && named.name == "Packets") continue;
     bool ours = false;  // the system's have no layer
     bool seen = false;
     for (const Declaration& stands : found_.classes) {
