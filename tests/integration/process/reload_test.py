@@ -243,7 +243,7 @@ class Reload(unittest.TestCase):
         self.assertEqual(1, check().returncode)
         self.assertEqual({"1", "3", "4", "5"}, {line.split(":")[1] for line in check().stderr.splitlines()})
         self.write("hz 20", "\ufeffport 1")
-        self.assertIn("byte order mark", check().stderr)
+        self.assertIn("non-ASCII character", check().stderr)
         for lines in (["logfile nowhere/log"], ["tls-port 1", "tls-cert-file nowhere", "tls-key-file nowhere"]):
             self.write(*lines)
             self.assertEqual((1, True), (check().returncode, "nowhere" in check().stderr))

@@ -27,12 +27,12 @@ def _field(text, size):
 
 
 def packet(kind, sender, body=b"", gossip=0, extensions=0, port=7000, ip="", flags=1, epoch=0, length=None, marked=True):
-    """`length` says more or less than is there; `marked` puts Skein's checksum in."""
+    """`length` says more or less than is there; `marked` adds Skein's checksum and capability bits."""
     message_flags = 4 if extensions else 0
     head = b"RCmb" + struct.pack(">IHHHHQQQ", length or HEADER + len(body), 1, port, kind, gossip, epoch, epoch, 0)
     head += _field(sender, 40) + bytes(2048) + bytes(40) + _field(ip, 46) + struct.pack(">H", extensions)
     head += (b"SkCR" if marked else bytes(4)) + bytes(26)
-    head += struct.pack(">HHHBBBB", 0, port + 10000, flags, 0, message_flags, 0, 0)
+    head += struct.pack(">HHHBBBB", 0, port + 10000, flags, 0, message_flags, 0, 0x88 if marked else 0)
     assert len(head) == HEADER
     whole = head + body
     if marked:
