@@ -18,7 +18,7 @@ namespace {
 void add_value_option(CLI::App& app, const std::string& name, const char* value_name, const char* description,
                       const char* needs, std::function<bool(const std::string&)> take) {
   const auto on_value = [name, needs, take = std::move(take)](const std::string& value) {
-    if (value.empty() || !take(value)) throw CLI::ValidationError(name + " needs " + needs);
+    if (!take(value)) throw CLI::ValidationError(name + " needs " + needs);
   };
   app.add_option_function<std::string>(name, on_value, description)
       ->type_name(value_name)
@@ -50,7 +50,7 @@ void add_restore_options(CLI::App& app, CommandLine& out) {
   add_value_option(app, "--slots", "<ranges>", "Restore only these empty slots, such as 0-5460,6000",
                    "ranges, such as 0-5460,6000", [&out](const std::string& value) {
                      out.restored_slots = out.restored_slots ? *out.restored_slots + "," + value : value;
-                     return true;
+                     return !value.empty();
                    });
 }
 
@@ -68,7 +68,7 @@ void add_copy_options(CLI::App& app, CommandLine& out) {
                    "Read the source's password and TLS settings from this file", "the path of a file",
                    [&out](const std::string& value) {
                      out.copy.source_config = value;
-                     return true;
+                     return !value.empty();
                    });
   add_value_option(app, "--max-keys-per-second", "<keys>", "Limit the load before the cutover",
                    "a number above 0", [&out](const std::string& value) {

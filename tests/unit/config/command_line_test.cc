@@ -120,6 +120,7 @@ TEST(CommandLine, ToolOptionsMayAppearAnywhere) {
   EXPECT_EQ(resize.removed_nodes, "[::1]:2,c:3,d:4");
   EXPECT_EQ(resize.stall_seconds, 5U);
   EXPECT_EQ(resize.config_file, "a.conf");
+  EXPECT_EQ(parsed({"--resize", "a:1", "2", "--remove", ""}).removed_nodes, "");
 }
 
 TEST(CommandLine, ToolErrorsDoNotRepeatArguments) {
