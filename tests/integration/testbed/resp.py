@@ -25,26 +25,30 @@ def request_bytes(*words):
     return b"".join(parts)
 
 
-def reply_end(data, start=0, inside=False):
+def reply_end(data, start=0, inside=False, receive=None):
     """Where the reply that begins at `start` ends, or None while it is not all there.
 
     An attribute belongs to the reply behind it; inside another reply (EXEC's) a push does so too.
+    If `receive` is given, it is called to extend `data` until the reply is complete.
     """
-    line = data.find(b"\r\n", start)
-    if line < 0:
-        return None
+    while (line := data.find(b"\r\n", start)) < 0:
+        if not receive:
+            return None
+        receive()
     kind = bytes(data[start:start + 1])
     after = line + 2
     if kind in BLOBS:
         length = int(data[start + 1:line])
         end = after if length < 0 else after + length + 2
+        while receive and end > len(data):
+            receive()
         return end if end <= len(data) else None
     if kind in AGGREGATES:
         for _ in range(max(0, int(data[start + 1:line])) * AGGREGATES[kind]):
-            after = reply_end(data, after, True)
+            after = reply_end(data, after, True, receive)
             if after is None:
                 return None
-        return reply_end(data, after, inside) if goes_before(kind, inside) else after
+        return reply_end(data, after, inside, receive) if goes_before(kind, inside) else after
     if kind not in (b"+", b"-", b":", b"_", b"#", b",", b"("):
         raise AssertionError(f"not a reply: {bytes(data[start:start + 60])!r}")
     return after
@@ -114,13 +118,10 @@ class Connection:
 
     def read_reply(self):
         """The next whole reply's bytes."""
-        while True:
-            end = reply_end(self.data) if self.data else None
-            if end is not None:
-                reply = bytes(self.data[:end])
-                del self.data[:end]
-                return reply
-            self._receive()
+        end = reply_end(self.data, receive=self._receive)
+        reply = bytes(self.data[:end])
+        del self.data[:end]
+        return reply
 
     def request(self, *words):
         """Sends one command and returns its reply's bytes."""
