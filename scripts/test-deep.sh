@@ -21,11 +21,12 @@ deep_tidy() { scripts/tidy.sh; }
 # Large units hide missing includes, which would break the dev preset and builds with little memory.
 deep_batches() { build dev quick_test_programs; }
 
-# All end-to-end tests at their full sizes, with the programs and test cases that CI leaves out.
+# All end-to-end tests at their full sizes, with the programs and test cases that CI leaves out, and all planted bugs.
 deep_long() {
   local status=0
-  build release integration_programs
+  build release integration_programs area_planted-bugs_test_programs
   run_end_to_end release || status=1
+  run_in_process release -L '^area_planted-bugs$' || status=1
   scripts/report-tests.py "$results"/release.end-to-end.xml
   return $status
 }

@@ -57,12 +57,20 @@ step() {
   return "$status"
 }
 
+# The deep suite runs what CI leaves out: the part `long` these searches for planted bugs, which also have scenarios,
+# and the part `asan` these sweeps, which CI runs only without sanitizers.
+long_searches='Each/PlantedPromotionBug.*'
+long_sweeps='Failover.WhereManyFail*:Failover.SeveralAtOnceAtAnyPhase:NodeAcceptors.EveryState*:ManyElections.*'
+
 computing_steps() {
+  # CI runs the fuzz corpora with sanitizers instead.
+  local -a selection=(-L "^$label\$")
+  [ "$label" != all ] || selection+=(-LE '^area_fuzz$')
   step "build of the tests" build "$preset" "${label}_test_programs" &&
-    step "in-process tests" run_in_process "$preset" -L "^$label\$"
+    GTEST_FILTER=-${SKEIN_SHORT:+$long_searches} step "in-process tests" run_in_process "$preset" "${selection[@]}"
   [ "$label" = all ] || return 0
   step "build with ASan and UBSan" build asan sanitized_test_programs &&
-    step "tests with ASan and UBSan" run_in_process asan -L '^sanitized$'
+    GTEST_FILTER=-$long_sweeps step "tests with ASan and UBSan" run_in_process asan -L '^sanitized$'
   step clang-tidy scripts/tidy.sh
 }
 
