@@ -24,7 +24,7 @@ def counters(server):
 
 
 class SlowLink:
-    """Forwards connections to a bus port. It carries about 1.5 MB a second towards that port while `is_slow` is set."""
+    """Forwards connections to a bus port. It carries about 1.6 MB a second towards that port while `is_slow` is set."""
 
     def __init__(self, port):
         self.is_slow = True

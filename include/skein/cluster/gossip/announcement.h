@@ -1,4 +1,4 @@
-// What a node last said about itself on the cluster bus.
+// Holds the server type, settings and status that a node has last reported in its cluster bus packets.
 #pragma once
 
 #include <cstdint>
