@@ -28,7 +28,8 @@ std::string ServerAddress::text() const {
 }
 
 Result<ServerAddress> parse_server_address(std::string_view text) {
-  const Error malformed(fmt::format("{} is not host:port or host:port@bus-port", quote(text.substr(0, 300))));
+  const Error malformed(fmt::format("{} is not host:port or host:port@bus-port",
+                                    quote(without_credentials(text).substr(0, 300))));
   const std::size_t at = text.find('@');
   const std::string_view front = text.substr(0, at);
   const std::size_t colon = front.rfind(':');
@@ -47,6 +48,13 @@ Result<ServerAddress> parse_seed(std::string_view text) {
   if (!seed || seed->bus_port != 0) return seed;
   return Error(fmt::format("{} has no bus port, and port + {} is out of range: use host:port@bus-port", text,
                            kBusPortAbove));
+}
+
+std::string without_credentials(std::string_view address) {
+  std::size_t at = address.rfind('@');
+  if (at != std::string_view::npos && parse_uint64(address.substr(at + 1)))
+    at = address.substr(0, at).rfind('@');
+  return at == std::string_view::npos ? std::string(address) : "..." + std::string(address.substr(at));
 }
 
 }  // namespace skein

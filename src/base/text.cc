@@ -288,4 +288,13 @@ std::size_t edit_distance(std::string_view a, std::string_view b) {
   return row[b.size()];
 }
 
+std::string shell_quote(std::string_view word) {
+  if (!word.empty() &&
+      to_lower(word).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.:/@") == std::string::npos)
+    return std::string(word);
+  std::string quoted = "'";
+  for (const char c : word) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return quoted + "'";
+}
+
 }  // namespace skein

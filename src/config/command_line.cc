@@ -1,5 +1,6 @@
 #include <skein/base/text.h>
 #include <skein/config/command_line.h>
+#include <skein/config/directives.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -58,6 +59,8 @@ void add_copy_options(CLI::App& app, CommandLine& out) {
   add_switch(app, "--fence", out.copy.fences, "Make the source refuse writes at the cutover");
   add_switch(app, "--cutover", out.copy.cuts_over_at_once, "Cut over after the scan, without SIGUSR1");
   add_switch(app, "--resume", out.copy.resumes, "Continue an interrupted copy");
+  add_switch(app, "--allow-incomplete", out.allow_incomplete,
+             "Continue if keys lose details, and then exit with 2");
   add_value_option(app, "--source-db", "<number>", "Copy only this database, into database 0",
                    "the number of a database", [&out](const std::string& value) {
                      const std::uint64_t number = parse_uint64(value).value_or(UINT64_MAX);
@@ -344,6 +347,21 @@ Result<CommandLine> parse_command_line(std::span<const std::string> words) {
   lines.add(words);
   out.options = lines.take();
   return out;
+}
+
+std::optional<std::string> title_without_secrets(std::span<const std::string> words) {
+  std::string title;
+  for (const std::string& word : words) {
+    const std::string option = word.substr(0, word.find_first_of("= \t"));
+    const Directive* const row = is_option(option) ? find_directive(option.substr(2)) : nullptr;
+    const bool is_bare_last = &word == &words.back() && word == option;
+    if (row != nullptr && !is_bare_last &&
+        (row->is(kSensitive) || row->name == "user" || row->name == "sentinel" ||
+         row->name == "rename-command"))
+      return title + option + " ...";
+    title += word + " ";
+  }
+  return std::nullopt;
 }
 
 }  // namespace skein

@@ -1,3 +1,4 @@
+#include <skein/base/server_address.h>
 #include <skein/base/text.h>
 #include <skein/config/command_line.h>
 #include <skein/config/edited_text.h>
@@ -32,11 +33,25 @@ std::string describe_lookalike_in_option(std::string_view line) {
 }
 
 // Cuts a bad directive name at the first unusual byte, because a password may follow a no-break space.
+// The text after "=" may be a password too.
 std::string printable_name(std::string_view name) {
   constexpr std::size_t kLongest = 128;
+  name = name.substr(0, name.find('='));
   std::size_t size = 0;
   while (size < std::min(name.size(), kLongest) && name[size] >= ' ' && name[size] <= '~') ++size;
   return std::string(name.substr(0, size)) + (size < name.size() ? "..." : "");
+}
+
+// Returns the first word of an invalid line for an error message. A word that does not look like a directive
+// is left out, because it may be a password that an editor has wrapped onto its own line. The line number
+// then identifies it.
+std::string name_for_error(std::string_view word, bool has_values, const Origin& origin) {
+  const std::size_t size = to_lower(word).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.");
+  const std::string name(word.substr(0, size));
+  const bool is_whole = size == std::string_view::npos;
+  if (origin.line != 0 && origin.hint.empty() && !(is_whole && has_values) && nearest_directive(name).empty())
+    return "(not shown, because it may be a password)";
+  return is_whole || word[size] == '=' ? name : name + "...";
 }
 
 class Loader {
@@ -148,17 +163,20 @@ class Loader {
     // Text behind a zero byte would never be read.
     if (line.find('\0') != std::string_view::npos) {
       const std::string_view name = line.substr(0, line.find_first_of(std::string_view(" \t\0", 3)));
-      return config_error(origin, to_lower(name), "the line contains a zero byte");
+      return config_error(origin, name_for_error(to_lower(name), line.contains(' '), origin),
+                          "the line contains a zero byte");
     }
     const auto parts = split_config_line(line);
-    if (!parts)
-      return config_error(origin, trim(line.substr(0, line.find_first_of(" \t"))),
+    if (!parts) {
+      const std::string_view word = line.substr(0, line.find_first_of(" \t"));
+      return config_error(origin, name_for_error(word, word != line, origin),
                           "Unbalanced quotes in configuration line");
+    }
     const std::string name = to_lower(parts->words[0]);
     const std::span<const std::string> values(parts->words.begin() + 1, parts->words.end());
     if (parts->row == nullptr) {
       const LaterDirective* later = find_later_directive(name);
-      return later != nullptr ? read_later(*later, values, origin) : unknown(name, origin);
+      return later != nullptr ? read_later(*later, values, origin) : unknown(name, !values.empty(), origin);
     }
     const Directive& row = *parts->row;
     if (depth_ == 0 && overruled_.contains(&row)) {
@@ -201,7 +219,7 @@ class Loader {
     constexpr std::size_t kShown = 64;
     if (row.is(kSensitive) || values.empty() || error.message() == "wrong number of arguments") return error;
     std::string text;
-    for (const auto& value : values) text += (text.empty() ? "" : " ") + value;
+    for (const auto& value : values) text += (text.empty() ? "" : " ") + without_credentials(value);
     const bool cut = text.size() > kShown;
     std::string reason(error.message());
     if (reason.ends_with('.')) reason.pop_back();
@@ -370,15 +388,14 @@ class Loader {
     return {};
   }
 
-  static Error unknown(const std::string& name, const Origin& origin) {
-    // The text after "=" may be a password.
-    if (const auto equals = name.find('='); equals != std::string::npos)
-      return config_error(origin, name.substr(0, equals),
-                          "unknown directive; put a space before a value, not '='");
+  static Error unknown(const std::string& name, bool has_values, const Origin& origin) {
+    const std::string shown = name_for_error(name, has_values, origin);
+    if (name.starts_with(shown + "="))
+      return config_error(origin, shown, "unknown directive; put a space before a value, not '='");
     const std::string_view near = nearest_directive(name);
     std::string reason = "unknown directive";
     if (!near.empty()) reason += "; did you mean '" + std::string(near) + "'?";
-    return config_error(origin, name, reason);
+    return config_error(origin, shown, reason);
   }
 
   ConfigFiles& files_;
@@ -406,8 +423,12 @@ Result<LoadedConfig> load_config(const CommandLine& command_line,
                                  const std::optional<std::string>& standard_input, ConfigFiles& files) {
   if (command_line.config_file.empty()) return load_config("", command_line, standard_input, files);
   const auto text = files.read(command_line.config_file);
-  if (!text)
-    return Error("can't open config file '" + command_line.config_file + "': " + text.error().message());
+  if (!text) {
+    // A URL with a password may have been given in place of the file.
+    const std::string& path = command_line.config_file;
+    return Error("can't open config file '" + (path.contains("://") ? without_credentials(path) : path) +
+                 "': " + text.error().message());
+  }
   return load_config(*text, command_line, standard_input, files);
 }
 

@@ -114,6 +114,7 @@ int run_program(int argc, char** argv) {
   const std::vector<std::string> words(argv, argv + argc);
   if (const auto checked = run_check(words)) return *checked;
   prepare_title(argc, argv);
+  if (const auto title = title_without_secrets(words)) set_title(*title);
   auto command_line = parse_command_line(words);
   if (!command_line) return fail_to_start(command_line.error().message());
   if (const char* const defaults = std::getenv("SKEIN_DEFAULTS")) command_line->defaults = defaults;

@@ -29,4 +29,8 @@ struct ServerAddress {
 // Like parse_server_address, but fails if the address has no valid cluster bus port.
 [[nodiscard]] Result<ServerAddress> parse_seed(std::string_view text);
 
+// Returns an address for an error message. The text before its last `@` may be a password and is left out,
+// unless that `@` introduces a bus port.
+[[nodiscard]] std::string without_credentials(std::string_view address);
+
 }  // namespace skein

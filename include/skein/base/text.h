@@ -39,6 +39,8 @@ std::string_view take_until(char separator, std::string_view& rest);
 
 // "text" with \n, \r, \t, \a, \b, \\, \" and \xHH for what does not print.
 [[nodiscard]] std::string quote(std::string_view text);
+// Returns `word` as one word of a POSIX shell command. It is quoted only if that is necessary.
+[[nodiscard]] std::string shell_quote(std::string_view word);
 // The words of a line: blanks apart, "double quotes" with escapes, 'single quotes' with \'.
 // Nothing when quotes do not balance or a closing quote is followed by more text.
 [[nodiscard]] std::optional<std::vector<std::string>> split_words(std::string_view line);

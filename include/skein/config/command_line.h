@@ -66,4 +66,8 @@ struct CommandLine {
 // `words[0]` is the program as it was started. Checks a tool's operands and options, but not the directives.
 [[nodiscard]] Result<CommandLine> parse_command_line(std::span<const std::string> words);
 
+// Returns the arguments for the process list, up to the first directive that can contain a password. Returns
+// nothing if there is no such directive.
+[[nodiscard]] std::optional<std::string> title_without_secrets(std::span<const std::string> words);
+
 }  // namespace skein

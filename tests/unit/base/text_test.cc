@@ -7,6 +7,13 @@
 namespace skein {
 namespace {
 
+TEST(Text, ShellQuoteMakesOneWord) {
+  EXPECT_EQ(shell_quote("Host-1.example:6379"), "Host-1.example:6379");
+  EXPECT_EQ(shell_quote(""), "''");
+  EXPECT_EQ(shell_quote("ops$team"), "'ops$team'");
+  EXPECT_EQ(shell_quote("o'neil; *"), R"('o'\''neil; *')");
+}
+
 TEST(Glob, StarsClassesAndEscapes) {
   EXPECT_TRUE(glob_match("*", ""));
   EXPECT_TRUE(glob_match("h?llo", "hello"));

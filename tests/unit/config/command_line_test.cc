@@ -14,6 +14,17 @@ CommandLine parsed(std::vector<std::string> words) {
 
 std::string options(std::vector<std::string> words) { return parsed(std::move(words)).options; }
 
+TEST(CommandLine, TheTitleEndsBeforeAPassword) {
+  const auto title = [](const std::vector<std::string>& words) { return title_without_secrets(words); };
+  EXPECT_EQ(title({"s", "--backup", "u@a:1", "out", "--requirepass", "--x", "--port", "1"}),
+            "s --backup u@a:1 out --requirepass ...");
+  EXPECT_EQ(title({"s", "--MasterAuth x"}), "s --MasterAuth ...");
+  EXPECT_EQ(title({"s", "--tls-key-file-pass=x"}), "s --tls-key-file-pass ...");
+  EXPECT_EQ(title({"s", "--user", "app", ">x"}), "s --user ...");
+  EXPECT_EQ(title({"s", "a.conf", "--sentinel", "auth-pass", "m", "x"}), "s a.conf --sentinel ...");
+  EXPECT_EQ(title({"s", "a.conf", "--port", "1", "--sentinel"}), std::nullopt);
+}
+
 TEST(CommandLine, FixedOptionsComeFirst) {
   EXPECT_EQ(parsed({"--version"}).task, Task::kShowVersion);
   EXPECT_EQ(parsed({"-v"}).task, Task::kShowVersion);

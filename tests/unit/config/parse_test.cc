@@ -157,6 +157,17 @@ TEST(Parse, NoLineIsCutAtAZeroByte) {
             "a.conf:1: port: argument couldn't be parsed into an integer: \"1\\x00\"");
 }
 
+TEST(Parse, ErrorsOmitWhatMayBeAPassword) {
+  for (const char* line :
+       {"hunter2", "hunter2==", ">hunter2 +@all", "hunter2\"", "requirepass:hunter2", "requirepass=\"hunter2",
+        "replicaof redis://:hunter2@host port", "cluster-seeds redis://:hunter2@host:6379",
+        "cluster-seeds user:hunter2@host:6379@16379"}) {
+    EXPECT_THAT(refusal(line), testing::AllOf(HasSubstr("a.conf:1: "), testing::Not(HasSubstr("hunter2"))));
+  }
+  EXPECT_EQ(refusal("appendonyl\n"), "a.conf:1: appendonyl: unknown directive; did you mean 'appendonly'?");
+  EXPECT_THAT(refusal("cluster-seeds host:0@16379\n"), HasSubstr("host:0@16379"));
+}
+
 TEST(Parse, Errors) {
   const std::vector<std::pair<std::string, std::string>> cases{
       {"port\n", "port: wrong number of arguments"},
