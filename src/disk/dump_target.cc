@@ -17,6 +17,7 @@
 
 #include <skein/base/checksums.h>
 #include <skein/disk/directory_sync.h>
+#include <skein/disk/file_mode.h>
 #include <skein/disk/file_reader.h>
 #include <skein/disk/file_stamp.h>
 #include <skein/disk/new_file.h>
@@ -55,7 +56,7 @@ std::string mount_of(const std::string& path) {
 std::optional<std::string> follow_links(fs::path path) {
   constexpr int kMaxSymlinks = 40;
   for (int i = 0; i < kMaxSymlinks; ++i) {
-    struct stat info {};
+    struct stat info{};
     if (::lstat(path.c_str(), &info) != 0)
       return errno == ENOENT ? std::optional(path.string()) : std::nullopt;
     if (S_ISREG(info.st_mode)) return path.string();
@@ -70,7 +71,7 @@ std::optional<std::string> follow_links(fs::path path) {
 // Identifies a file by inode, size and mtime. The inode is needed because a backup may have the same size and
 // mtime. If inode numbers are unstable, a save replaces the symlink instead of its target, which is safe.
 std::string stamp_of(const std::string& path) {
-  struct stat info {};
+  struct stat info{};
   if (::stat(path.c_str(), &info) != 0) return {};
   return fmt::format("({} {} {}.{})", info.st_ino, info.st_size, info.st_mtim.tv_sec, info.st_mtim.tv_nsec);
 }
@@ -112,7 +113,7 @@ bool can_write_directory(const std::string& directory) {
 }
 
 DumpTarget::DumpTarget(std::string name) : name_(std::move(name)), file_(name_) {
-  struct stat info {};
+  struct stat info{};
   if (::lstat(name_.c_str(), &info) != 0) return;
   if (S_ISREG(info.st_mode) && mount_of(name_) != mount_of(parent_of(name_))) kind_ = Kind::kMounted;
   if (!S_ISLNK(info.st_mode)) return;
@@ -133,6 +134,8 @@ Result<void> DumpTarget::put(NewFile& fresh) const {
     mark_as_own(fresh.path());
     return fresh.commit(file_);
   }
+  limit_mode(file_);
+  limit_mode(fresh.path(), successor_mode(file_));
   if (auto named = fresh.commit(whole_copy()); !named) return named;
   return copy_in();
 }

@@ -10,7 +10,7 @@ namespace skein {
 
 Result<FileReader> FileReader::open(const std::string& path) {
   Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  struct stat facts {};
+  struct stat facts{};
   if (!file.is_open() || ::fstat(file.get(), &facts) != 0) return Error(std::strerror(errno)).within(path);
   return FileReader(file.release(), static_cast<std::uint64_t>(facts.st_size));
 }
@@ -29,6 +29,14 @@ Result<std::size_t> FileReader::read_next(std::span<char> into) const {
     if (count >= 0) return static_cast<std::size_t>(count);
     if (errno != EINTR) return Error(std::strerror(errno));
   }
+}
+
+Result<void> check_state_file_size(const std::string& path) {
+  constexpr off_t kMaxBytes = off_t{64} << 20;
+  struct stat file{};
+  if (::stat(path.c_str(), &file) != 0 || file.st_size <= kMaxBytes) return {};
+  return Error("the file is larger than 64 MiB, so it is damaged or was overwritten. Restore the right file")
+      .within(path);
 }
 
 }  // namespace skein

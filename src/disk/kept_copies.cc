@@ -12,6 +12,7 @@
 
 #include <skein/disk/directory_sync.h>
 
+#include <skein/disk/file_mode.h>
 #include <skein/disk/system_error.h>
 
 namespace skein {
@@ -69,6 +70,7 @@ void for_each_part(const std::string& path, Act&& act) {
 Result<void> copy_mounted(const std::string& path, const std::string& copy) {
   std::error_code failed;
   fs::copy_file(path, copy, failed);
+  limit_mode(copy);
   Result<void> done = failed ? Error(failed.message()) : sync_content(copy);
   if (!done) fs::remove(copy, failed);
   return done;
@@ -146,7 +148,7 @@ void delete_copy(const std::string& copy) {
 }
 
 Result<std::optional<std::string>> keep_copy(const std::string& path, UnixMillis now, CopyKind kind) {
-  struct stat info {};
+  struct stat info{};
   if (::lstat(path.c_str(), &info) != 0 || !S_ISREG(info.st_mode) || info.st_size == 0)
     return std::optional<std::string>();
   const fs::path directory = fs::path(path).parent_path();

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <skein/disk/directory_sync.h>
+#include <skein/disk/file_mode.h>
 #include <skein/disk/leftovers.h>
 #include <skein/disk/write_out.h>
 
@@ -61,6 +62,7 @@ Result<void> NewFile::write(std::string_view bytes) {
 Result<void> NewFile::sync() { return sync_descriptor(descriptor_.get()); }
 
 Result<void> NewFile::commit(const std::string& name) {
+  limit_mode(descriptor_.get(), successor_mode(name));
   if (auto synced = sync(); !synced) return synced;
   if (::rename(path_.c_str(), name.c_str()) != 0) return system_error("rename");
   descriptor_ = {};

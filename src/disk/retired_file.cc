@@ -3,6 +3,8 @@
 #include <cstdio>
 #include <filesystem>
 
+#include <skein/disk/file_mode.h>
+
 namespace skein {
 
 Result<std::string> retire_file(const std::string& path) {
@@ -12,6 +14,7 @@ Result<std::string> retire_file(const std::string& path) {
     return retired;
   std::filesystem::copy_file(path, retired, std::filesystem::copy_options::overwrite_existing, error);
   if (error) return Error(error.message()).within("cannot create " + retired);
+  limit_mode(retired);
   return retired;
 }
 

@@ -16,6 +16,7 @@
 #include <skein/base/system_filter.h>
 #include <skein/disk/directory_sync.h>
 #include <skein/disk/dump_target.h>
+#include <skein/disk/file_mode.h>
 #include <skein/disk/leftovers.h>
 
 #include <skein/disk/descriptor.h>
@@ -26,19 +27,21 @@ namespace skein {
 namespace {
 
 bool is_same_file(int fd, const std::string& path) {
-  struct stat by_fd {};
-  struct stat by_name {};
+  struct stat by_fd{};
+  struct stat by_name{};
   return ::fstat(fd, &by_fd) == 0 && ::stat(path.c_str(), &by_name) == 0 && by_fd.st_dev == by_name.st_dev &&
          by_fd.st_ino == by_name.st_ino;
 }
 
 void copy_rights(int from, int to) {
-  struct stat old {};
-  struct stat fresh {};
+  struct stat old{};
+  struct stat fresh{};
   if (::fstat(from, &old) != 0 || ::fstat(to, &fresh) != 0) return;
-  (void)!::fchmod(to, old.st_mode & 07777);
+  (void)!::fchmod(to, (old.st_mode & kFileMode) | kPrivateFileMode);
   const bool has_other_owner = old.st_uid != fresh.st_uid || old.st_gid != fresh.st_gid;
-  if (has_other_owner && may_call(RiskyCall::kChangeOwner)) (void)!::fchown(to, old.st_uid, old.st_gid);
+  if (!has_other_owner || !may_call(RiskyCall::kChangeOwner)) return;
+  // Only root can keep another owner. Keeping the group still lets its members read the file.
+  if (::fchown(to, old.st_uid, old.st_gid) != 0) (void)!::fchown(to, fresh.st_uid, old.st_gid);
 }
 
 // The directory or the name does not allow what replacing needs, while the file itself may
@@ -180,8 +183,9 @@ Result<void> LockedFile::replace_by_rename(std::string_view content, bool& may_w
 // The longer old text is blanked before it is cut, so that a crash in between leaves empty
 // lines behind the new text and no half of an old one.
 Result<void> LockedFile::overwrite(std::string_view content) {
-  struct stat old {};
+  struct stat old{};
   if (::fstat(descriptor_.get(), &old) != 0) return system_error("stat");
+  limit_mode(descriptor_.get());
   std::string text(content);
   text.resize(std::max(text.size(), static_cast<std::size_t>(old.st_size)), '\n');
   if (auto written = write_at(descriptor_.get(), text, 0); !written) return written;
@@ -219,7 +223,7 @@ Result<void> write_whole_file(const std::string& path, std::string_view content)
 std::string whole_text(const std::string& path, std::string text) {
   if (!text.starts_with('\0')) return text;
   const Descriptor copy(open_retrying(copy_of(LockedFile::resolve(path)), O_RDONLY | O_NOFOLLOW));
-  struct stat facts {};
+  struct stat facts{};
   if (!copy.is_open() || ::fstat(copy.get(), &facts) != 0 || facts.st_uid != ::geteuid()) return text;
   auto whole = read_all(copy.get());
   return whole ? std::move(*whole) : std::move(text);

@@ -10,6 +10,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <skein/disk/file_mode.h>
 #include <skein/disk/system_error.h>
 
 namespace skein {
@@ -35,7 +36,7 @@ class Descriptor {
   int fd_ = -1;
 };
 
-inline int open_retrying(const std::string& path, int flags, mode_t mode = 0666) {
+inline int open_retrying(const std::string& path, int flags, mode_t mode = kFileMode) {
   int fd = -1;
   do fd = ::open(path.c_str(), flags | O_CLOEXEC, mode);
   while (fd < 0 && errno == EINTR);

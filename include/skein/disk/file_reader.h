@@ -29,4 +29,8 @@ class FileReader {
   std::uint64_t size_;
 };
 
+// Fails, naming the file, if it is too large to be a nodes.conf or an AOF manifest. Call this before reading
+// such a file into memory. A missing file passes.
+[[nodiscard]] Result<void> check_state_file_size(const std::string& path);
+
 }  // namespace skein

@@ -29,6 +29,7 @@ class NewFile {
   // What has been written is on the disk.
   Result<void> sync();
   // Synced, and named `name`. Replaces what had the name; nobody ever sees half of either.
+  // The file gets no permissions for other users that the replaced one lacks.
   Result<void> commit(const std::string& name);
   [[nodiscard]] const std::string& path() const { return path_; }  // until it is committed
   [[nodiscard]] std::uint64_t size() const { return size_; }

@@ -11,6 +11,7 @@
 #include <skein/base/checksums.h>
 #include <skein/base/text.h>
 #include <skein/disk/directory_sync.h>
+#include <skein/disk/file_reader.h>
 #include <skein/disk/kept_copies.h>
 #include <skein/disk/new_file.h>
 #include <skein/server/process/process.h>
@@ -29,6 +30,7 @@ bool is_file(const std::string& path) {
 }
 
 Result<std::string> read_text(const std::string& path) {
+  if (auto small = check_state_file_size(path); !small) return small.error();
   std::ifstream file(path, std::ios::binary);
   std::ostringstream text;
   text << file.rdbuf();
@@ -67,8 +69,8 @@ Result<LockFile> AofDirectory::lock() const {
   return Error(
       fmt::format("{0}: another server has locked this AOF{1}. Give each server its own `dir`, "
                   "`appenddirname` or `appendfilename`. Only if that server's machine is off and a file "
-                  "server still holds its lock, remove the lock: cp -p '{0}' '{0}.new' && mv '{0}.new' '{0}'",
-                  path, holder.empty() ? "" : fmt::format(" ({})", holder)));
+                  "server still holds its lock, remove the lock: cp -p {2} {2}.new && mv {2}.new {2}",
+                  path, holder.empty() ? "" : fmt::format(" ({})", holder), shell_quote(path)));
 }
 
 std::uint64_t AofDirectory::size_of(const ListedFile& file) const {

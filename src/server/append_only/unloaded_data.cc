@@ -8,6 +8,7 @@
 #include <skein/append_only/manifest.h>
 #include <skein/base/text.h>
 #include <skein/config/settings.h>
+#include <skein/disk/file_reader.h>
 #include <skein/persist/rdb_loader.h>
 #include <skein/server/append_only/command_file.h>
 
@@ -51,6 +52,7 @@ bool has_data(const std::string& path) {
 }
 
 bool manifest_has_data(const fs::path& path) {
+  if (!check_state_file_size(path.string())) return false;
   std::ifstream file(path, std::ios::binary);
   std::ostringstream text;
   text << file.rdbuf();

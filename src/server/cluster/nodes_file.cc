@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include <skein/cluster/node/types/slot_changes.h>
+#include <skein/disk/file_reader.h>
 #include <skein/server/cluster/settings_file.h>
 
 namespace skein {
@@ -23,7 +24,8 @@ void drop(LockedFile& file) {
 
 // The file at `path`, for the node whose present one is `from` and whose text is `text`.
 Result<LockedFile> take_over(const std::string& path, const std::string& from, const std::string& text) {
-  struct stat there {};
+  if (auto small = check_state_file_size(path); !small) return small.error();
+  struct stat there{};
   const bool is_new = ::stat(path.c_str(), &there) != 0;
   auto file = LockedFile::open(path);
   if (!file) return file.error();
@@ -50,6 +52,7 @@ Result<LockedFile> take_over(const std::string& path, const std::string& from, c
 }  // namespace
 
 Result<NodesFile::Loaded> NodesFile::load(const std::string& path) {
+  if (auto small = check_state_file_size(path); !small) return small.error();
   auto file = LockedFile::open(path);
   if (!file) return file.error();
   const auto text = (*file).read();
@@ -87,7 +90,7 @@ Result<void> NodesFile::save(const std::string& text, std::uint64_t notes) {
   const std::lock_guard hold(mutex_);
   announce(text, notes);
   if (of_start_) {
-    struct stat there {};
+    struct stat there{};
     if (::stat(of_start_->path().c_str(), &there) != 0 && errno == ENOENT) {
       of_start_.reset();  // its folder has gone, and no start finds it
     } else if (auto kept = of_start_->replace(text); !kept) {

@@ -60,6 +60,7 @@ Result<settings_record::State> load_settings_file(const std::string& nodes_path,
 }
 
 Result<settings_record::State> peek_settings_file(const std::string& nodes_path, bool takes_part) {
+  if (auto small = check_state_file_size(nodes_path); !small) return small.error();
   std::ostringstream text;
   text << std::ifstream(nodes_path).rdbuf();
   const auto saved = parse_nodes_conf(text.view());

@@ -7,6 +7,7 @@
 
 #include <skein/cluster/node/types/saved_state.h>
 #include <skein/config/settings.h>
+#include <skein/disk/file_reader.h>
 #include <skein/disk/safe_file.h>
 #include <skein/disk/writable.h>
 #include <skein/net/listeners.h>
@@ -27,6 +28,7 @@ Result<void> check_cluster_start(const Settings& settings) {
   const std::string& path = settings.cluster_config_file;
   if (auto writable = check_writable(path); !writable)
     return writable.error().within("cluster-config-file " + path);
+  if (auto small = check_state_file_size(path); !small) return small.error();
   if (settings.cluster_settings) {
     if (const auto shared = peek_settings_file(LockedFile::resolve(path)); !shared) return shared.error();
   }

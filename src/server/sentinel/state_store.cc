@@ -8,6 +8,7 @@
 
 #include <skein/config/edited_text.h>
 #include <skein/config/rewrite.h>
+#include <skein/disk/file_mode.h>
 #include <skein/disk/safe_file.h>
 
 namespace skein {
@@ -20,7 +21,7 @@ enum class Owner : std::uint8_t { kMissing, kThisUser, kOthers };
 // other state file is untrusted, because the state names scripts to run and its directory may be
 // world-writable, like /tmp.
 Owner owner_of(const std::string& path) {
-  struct stat facts {};
+  struct stat facts{};
   if (::lstat(path.c_str(), &facts) != 0) return Owner::kMissing;
   const bool is_ours = S_ISREG(facts.st_mode) && facts.st_uid == ::geteuid() && (facts.st_mode & 022) == 0;
   return is_ours ? Owner::kThisUser : Owner::kOthers;
@@ -86,6 +87,8 @@ Result<void> SentinelStateStore::write_state_file(const Statements& statements) 
     return Error(state_file_ + " must be a regular file that only this user can write");
   auto file = LockedFile::open(state_file_);
   if (!file) return file.error();
+  // The state repeats auth-pass from the configuration file, which may be private.
+  limit_mode(state_file_, kPrivateFileMode);
   return file->replace(write_sentinel_state(configured_, statements));
 }
 

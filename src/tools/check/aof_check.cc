@@ -15,6 +15,7 @@
 #include <skein/base/text.h>
 #include <skein/command/table/command.h>
 #include <skein/commands/table.h>
+#include <skein/disk/file_reader.h>
 #include <skein/dispatch/stream_calls.h>
 #include <skein/server/append_only/changed_files.h>
 #include <skein/server/append_only/command_file.h>
@@ -224,6 +225,7 @@ class PartCheck {
 
 int check_manifest(const AofCheckOptions& options) {
   fmt::print("Start checking Multi Part AOF\n");
+  if (auto small = check_state_file_size(options.path); !small) return give_up(small.error().message());
   std::ostringstream text;
   text << std::ifstream(options.path, std::ios::binary).rdbuf();
   const auto manifest = Manifest::parse({}, text.str());

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <skein/disk/directory_sync.h>
+#include <skein/disk/file_mode.h>
 #include <skein/disk/file_reader.h>
 
 namespace skein {
@@ -30,6 +31,7 @@ Result<std::string> make_backup(const std::string& path) {
   std::string name = free_name(path);
   std::error_code failed;
   fs::copy_file(path, name, failed);
+  limit_mode(name);
   Result<void> kept = failed ? Error(failed.message()) : sync_content(name);
   if (kept) return name;
   std::error_code ignored;

@@ -4,6 +4,8 @@
 #include <future>
 #include <utility>
 
+#include <skein/disk/file_mode.h>
+
 namespace skein {
 
 namespace fs = std::filesystem;
@@ -47,6 +49,21 @@ void AofFiles::measure(const append_only::Manifest& manifest, bool has_new_base)
   if (has_new_base) base_size_ = size();
 }
 
+void inherit_aof_mode(const std::string& path) {
+  // The name has the form <appendfilename>.<sequence>.<base or incr>.<format>.
+  const std::string prefix = fs::path(path).stem().stem().stem().string() + ".";
+  mode_t limit = kFileMode;
+  std::error_code failed;
+  for (fs::directory_iterator entry(fs::path(path).parent_path(), failed), end; !failed && entry != end;
+       entry.increment(failed)) {
+    const fs::path& other = entry->path();
+    if (other.filename().string().starts_with(prefix) &&
+        (other.extension() == ".rdb" || other.extension() == ".aof"))
+      limit &= successor_mode(other.string());
+  }
+  limit_mode(path, limit);
+}
+
 Result<std::unique_ptr<IncrFile>> make_incr_file(const std::string& path, int db) {
   // If a file at `path` has a second hard link, it is part of a backup copy. Unlink it first, so that
   // creating the new file does not truncate that copy.
@@ -55,6 +72,7 @@ Result<std::unique_ptr<IncrFile>> make_incr_file(const std::string& path, int db
   if (!unknown && names > 1) fs::remove(path, unknown);
   auto file = AppendFile::create(path);
   if (!file) return file.error();
+  inherit_aof_mode(path);
   return std::make_unique<IncrFile>(std::move(*file), append_only::ChecksumRecord::make_secret(), db);
 }
 

@@ -62,4 +62,7 @@ class AofFiles {
 // Deletes a file left by a failed operation, unless the manifest on disk lists it.
 void remove_unlisted(const AofDirectory& folder, const append_only::ListedFile& file);
 
+// Removes the permissions of a new base or incremental file that any other file of the same AOF lacks.
+void inherit_aof_mode(const std::string& path);
+
 }  // namespace skein

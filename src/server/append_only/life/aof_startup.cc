@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <skein/disk/directory_sync.h>
+#include <skein/disk/file_mode.h>
 #include <skein/disk/leftovers.h>
 #include <skein/server/append_only/changed_files.h>
 #include <skein/server/process/process.h>
@@ -31,7 +32,7 @@ Result<void> share_file(const std::string& from, const std::string& to) {
   // contents.
   const fs::path file = fs::canonical(from, failed);
   if (!failed) fs::create_hard_link(file, to, failed);
-  if (failed) fs::copy_file(from, to, failed);
+  if (failed && fs::copy_file(from, to, failed)) limit_mode(to);
   if (failed) return Error(failed.message()).within(to);
   // Fsync the file, because an operator who copied it here may not have done so.
   return sync_content(to);
@@ -136,6 +137,7 @@ Result<void> AofStartup::resume(Manifest next) {
   if (is_new) (void)next.add_incr_file();
   const std::string path = folder.path_of(next.increments().back());
   auto file = is_new ? AppendFile::create(path) : AppendFile::open(path);
+  if (is_new) inherit_aof_mode(path);
   if (!file) return file.error();
   // If the AOF has been changed, append the line that invalidates its replication ID. The manifest is the
   // evidence of the change, so it may describe the present files only once that line is durable.

@@ -30,6 +30,7 @@ Result<void> do_install_step(const AofDirectory& folder, const BaseInstall& inst
       std::error_code failed;
       fs::rename(base, folder.path_of(*manifest.base()), failed);
       if (failed) return Error(failed.message()).within(base);
+      inherit_aof_mode(folder.path_of(*manifest.base()));
       break;
     }
     case BaseInstall::Step::kWriteManifest:

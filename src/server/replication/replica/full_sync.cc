@@ -12,6 +12,7 @@
 #include <skein/base/memory.h>
 #include <skein/config/config.h>
 #include <skein/disk/directory_sync.h>
+#include <skein/disk/file_mode.h>
 #include <skein/disk/leftovers.h>
 #include <skein/disk/write_out.h>
 #include <skein/server/clients/turn.h>
@@ -205,7 +206,8 @@ Result<void> FullSync::open_file() {
   const std::int64_t unix_seconds = now_.value / 1000;
   for (int attempt = 0; attempt < 5; ++attempt) {
     temporary_ = fmt::format("{}temp-{}.{}.rdb", directory_, unix_seconds + attempt, ::getpid());
-    file_ = Descriptor(::open(temporary_.c_str(), O_CREAT | O_WRONLY | O_EXCL | O_CLOEXEC, 0666));
+    file_ = Descriptor(
+        ::open(temporary_.c_str(), O_CREAT | O_WRONLY | O_EXCL | O_CLOEXEC, successor_mode(dump_)));
     if (file_.is_open()) {
       hold_unfinished(file_.get());
       // Without a name of its own it is loaded from where it is, and goes with this object.
