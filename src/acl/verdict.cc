@@ -129,6 +129,8 @@ bool may_read_key(const User& user, std::string_view key) {
   });
 }
 
+bool may_read_all_keys(const User& user) { return std::ranges::any_of(user.selectors, reads_all_keys); }
+
 bool may_subscribe(const User& user, std::string_view channel, bool is_pattern) {
   return std::ranges::any_of(user.selectors, [&](const Selector& selector) {
     return allows_channel(selector, channel, is_pattern);

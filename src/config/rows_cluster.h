@@ -13,6 +13,7 @@ inline constexpr std::string_view kEndpointWords[] = {"ip", "hostname", "unknown
 inline constexpr std::string_view kFailbackWords[] = {"no", "restart", "yes"};
 inline constexpr std::string_view kQuorumWords[] = {"primaries", "nodes"};
 inline constexpr std::string_view kTlsAuthWords[] = {"no", "yes", "optional"};
+inline constexpr std::string_view kTlsVerifyHostWords[] = {"no", "yes", "auto"};
 inline constexpr std::string_view kTlsUserWords[] = {"off", "CN", "URI"};
 inline constexpr std::string_view kSecretModeWords[] = {"accept", "require"};
 
@@ -331,8 +332,8 @@ inline constexpr std::array kTlsRows{
     /// subject alternative names.
     choice<&S::tls_auth_clients_user>("tls-auth-clients-user", "off", kTlsUserWords).local(),
     /// Requires, on outgoing connections, that the server's certificate matches its hostname or address.
-    /// Skein only.
-    of_certificates(boolean<&S::tls_verify_host>("tls-verify-host", "no")),
+    /// `auto` checks only hostnames, and only if more than ten CAs are trusted. Skein only.
+    of_certificates(choice<&S::tls_verify_host>("tls-verify-host", "auto", kTlsVerifyHostWords)),
     /// The PEM file with the server's certificate.
     of_certificates(text<&S::tls_cert_file>("tls-cert-file", "")).trait(kNamesFile),
     /// The PEM file with the private key for `tls-cert-file`.

@@ -226,8 +226,9 @@ inline constexpr std::array kAccessRows{
     file_only("user", 1).trait(kRepeats | kNoComment),
     /// Gives new ACL users access to all Pub/Sub channels (`allchannels`) or to none.
     choice<&S::acl_pubsub_default>("acl-pubsub-default", "resetchannels", kPubsubWords),
-    /// Makes `KEYS`, `SCAN` and `RANDOMKEY` return only keys that the user may read. Skein only.
-    boolean<&S::acl_filter_keys>("acl-filter-keys", "no"),
+    /// Makes `KEYS`, `SCAN`, `RANDOMKEY` and broadcast tracking name only keys that the user may read. Skein
+    /// only.
+    boolean<&S::acl_filter_keys>("acl-filter-keys", "yes"),
     /// The number of entries that `ACL LOG` keeps.
     integer<&S::acllog_max_len>("acllog-max-len", "128", 0, kLongMax),
     /// Allows all clients, or only local ones, to change protected directives such as `dir`.

@@ -4,8 +4,10 @@
 #include <iterator>
 #include <utility>
 
+#include <skein/acl/verdict.h>
 #include <skein/command/call.h>
 #include <skein/command/table/key_finder.h>
+#include <skein/config/settings.h>
 #include <skein/pubsub/channels.h>
 
 namespace skein {
@@ -159,8 +161,11 @@ void Tracking::send_broadcasts() {
     for (const std::uint64_t id : subscribers->sessions) {
       Session* const session = sessions_.find(id);
       if (session == nullptr || session->tracking == nullptr) continue;
+      const bool hides_keys =
+          session->shuts(gate::kRights) && settings_.acl_filter_keys && !may_read_all_keys(*session->user);
       keys.clear();
       for (const auto& [key, by] : changed) {
+        if (hides_keys && !may_read_key(*session->user, key)) continue;
         if (by != id || !session->tracking->skips_own) keys.push_back(key);
       }
       if (!keys.empty()) send_invalidation(*session, keys);

@@ -134,7 +134,7 @@ struct Components final : private ClosingListener {
   Channels channels{keyspace.context().rules.hash_seed};
   KeyspaceNotifier key_notices{keyspace.context().events, channels, &keyspace.context().hidden};
   CallListeners call_listeners;
-  Tracking tracking{keyspace, sessions, call_listeners};
+  Tracking tracking{keyspace, sessions, call_listeners, config.settings()};
   Monitors monitors{call_listeners, read_wall_micros};
   WatchTable watch{keyspace};
   WaitingRoom waiting;

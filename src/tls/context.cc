@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <set>
 #include <sstream>
 
 #include <fmt/format.h>
@@ -114,6 +115,29 @@ Result<std::optional<CertificateInfo>> add_cas(X509_STORE* store, const TlsFile&
   return longest;
 }
 
+// Returns whether more CAs are trusted than an organization plausibly runs, as with a system bundle. Anybody
+// can get a certificate from a public CA, so only the name in that certificate identifies a server.
+bool trusts_public_cas(X509_STORE* store, const std::string& directory_list) {
+  constexpr std::size_t kMaxPrivateCas = 10;
+  STACK_OF(X509)* const loaded = X509_STORE_get1_all_certs(store);
+  if (loaded == nullptr) return true;
+  const auto in_file = static_cast<std::size_t>(sk_X509_num(loaded));
+  sk_X509_pop_free(loaded, X509_free);
+  // OpenSSL loads a directory's CAs on demand, from files named <8 hexadecimal digits>.<number>.
+  std::set<std::string> in_directories;
+  std::istringstream directories(directory_list);
+  for (std::string directory; std::getline(directories, directory, ':');) {
+    std::error_code failed;
+    for (std::filesystem::directory_iterator entry(directory, failed), end; !failed && entry != end;
+         entry.increment(failed)) {
+      const std::string name = entry->path().filename().string();
+      if (name.find_first_not_of("0123456789abcdef") == 8 && name[8] == '.' && parse_uint64(name.substr(9)))
+        in_directories.insert(name);
+    }
+  }
+  return in_file + in_directories.size() > kMaxPrivateCas;
+}
+
 // Installs a certificate chain and its private key. The CAs must already be loaded, because they may be
 // needed to build the chain.
 Result<CertificateInfo> set_identity(SSL_CTX* context, const TlsFile& certificate_file,
@@ -178,6 +202,9 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::make(const TlsOptions& opt
   auto ca_certificate = add_cas(store, files.ca_certificates, options.ca_directory);
   if (!ca_certificate) return ca_certificate.error();
   SSL_CTX_set1_cert_store(connecting, store);
+  made->verifies_address_ = options.verifies_host;
+  made->verifies_name_ = options.verifies_host || (options.verifies_name_with_public_cas &&
+                                                   trusts_public_cas(store, options.ca_directory));
 
   auto server = set_identity(accepting, files.certificate, files.key, options.server.key_password);
   if (!server) return server.error();
@@ -187,7 +214,6 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::make(const TlsOptions& opt
           : set_identity(connecting, files.client_certificate, files.client_key, options.client.key_password);
   if (!client) return client.error();
 
-  made->verifies_host_ = options.verifies_host;
   made->ca_certificate_ = std::move(*ca_certificate);
   made->server_certificate_ = std::move(*server);
   made->client_certificate_ = std::move(*client);

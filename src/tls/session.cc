@@ -124,6 +124,8 @@ struct TlsSession::Callbacks {
                            X509_verify_cert_error_string(X509_STORE_CTX_get_error(check)),
                            pem::name_text(X509_get_subject_name(certificate)),
                            pem::name_text(X509_get_issuer_name(certificate)));
+    if (X509_STORE_CTX_get_error(check) == X509_V_ERR_HOSTNAME_MISMATCH)
+      *refusal += "; use a name that the certificate has, or set tls-verify-host no";
     return 0;
   }
 };
@@ -159,7 +161,9 @@ std::unique_ptr<TlsSession> TlsSession::connect(const TlsContext& context, const
   SSL* const ssl = session->ssl_;
   SSL_set_verify(ssl, SSL_VERIFY_PEER, Callbacks::note_verdict);
   if (!is_ip_address(host)) SSL_set_tlsext_host_name(ssl, host.c_str());
-  if (context.verifies_host_ && (host.empty() || SSL_set1_host(ssl, host.c_str()) != 1)) return nullptr;
+  const bool is_name = !host.empty() && !is_ip_address(host);
+  const bool verifies = is_name ? context.verifies_name_ : context.verifies_address_;
+  if (verifies && (host.empty() || SSL_set1_host(ssl, host.c_str()) != 1)) return nullptr;
   SSL_set_connect_state(ssl);
   return session;
 }

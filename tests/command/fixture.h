@@ -217,7 +217,7 @@ class CommandBed {
   SessionRegistry sessions;
   Channels channels{keyspace.context().rules.hash_seed};
   CallListeners call_listeners;
-  Tracking tracking{keyspace, sessions, call_listeners};
+  Tracking tracking{keyspace, sessions, call_listeners, config.settings()};
   Monitors monitors{call_listeners, [] { return 1'700'000'000'000'000; }};
   WatchTable watch{keyspace};
   WaitingRoom waiting;

@@ -35,6 +35,8 @@ struct Verdict {
                                        std::span<const std::string_view> arguments);
 // Returns whether any selector grants read access to `key`, ignoring command permissions.
 [[nodiscard]] bool may_read_key(const User& user, std::string_view key);
+// Returns whether any selector has `~*` or `%R~*`, ignoring command permissions.
+[[nodiscard]] bool may_read_all_keys(const User& user);
 [[nodiscard]] bool may_subscribe(const User& user, std::string_view channel, bool is_pattern);
 
 // Returns the name of the command, key or channel that was denied.

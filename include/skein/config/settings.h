@@ -49,6 +49,7 @@ enum class SanitizePayload { kNo, kYes, kClients };
 enum class Permit { kNo, kYes, kLocal };
 enum class PropagationErrors { kIgnore, kPanic, kPanicOnReplicas };
 enum class TlsAuthClients { kNo, kYes, kOptional };
+enum class TlsVerifyHost { kNo, kYes, kAuto };
 // The field of a client certificate that names the ACL user.
 enum class TlsUserField { kOff, kCommonName, kUri };
 enum class ClusterSecretMode { kAccept, kRequire };
@@ -432,7 +433,7 @@ struct TlsSettings {
   seconds tls_auto_reload_interval{};  // Valkey's; 0: never
   bool tls_cluster_accept_plain{};     // our own
   bool tls_share_port{};               // our own
-  bool tls_verify_host{};              // our own
+  TlsVerifyHost tls_verify_host{};     // our own
 
   // Certificates are loaded only then.
   [[nodiscard]] bool uses_tls() const {

@@ -24,13 +24,17 @@
 
 namespace skein {
 
+struct Settings;
+
 class Tracking final : public KeyListener, public CallListener {
  public:
   // All arguments must outlive this object.
-  Tracking(Keyspace& keyspace, const SessionRegistry& sessions, CallListeners& calls)
+  Tracking(Keyspace& keyspace, const SessionRegistry& sessions, CallListeners& calls,
+           const Settings& settings)
       : keyspace_(keyspace),
         sessions_(sessions),
         calls_(calls),
+        settings_(settings),
         random_(keyspace.context().rules.hash_seed),
         readers_(keyspace.context().rules.hash_seed) {}
 
@@ -89,6 +93,7 @@ class Tracking final : public KeyListener, public CallListener {
   Keyspace& keyspace_;
   const SessionRegistry& sessions_;
   CallListeners& calls_;
+  const Settings& settings_;
   Random random_;
   std::size_t limit_ = 1'000'000;
   std::size_t clients_ = 0;

@@ -49,7 +49,8 @@ class TlsContext {
 
   std::unique_ptr<ssl_ctx_st, Free> accepting_;
   std::unique_ptr<ssl_ctx_st, Free> connecting_;
-  bool verifies_host_ = false;
+  bool verifies_name_ = false;
+  bool verifies_address_ = false;
   CertificateInfo server_certificate_;
   CertificateInfo client_certificate_;
   std::optional<CertificateInfo> ca_certificate_;

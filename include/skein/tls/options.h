@@ -24,7 +24,8 @@ struct TlsOptions {
   std::string ciphers;       // The cipher list for TLS 1.2 and earlier.
   std::string ciphersuites;  // The cipher suites for TLS 1.3.
   bool prefers_server_ciphers = false;
-  bool verifies_host = false;
+  bool verifies_host = false;  // Every dialed name or IP address must match the server's certificate.
+  bool verifies_name_with_public_cas = false;  // A dialed name must match if many CAs are trusted.
   bool caches_sessions = true;
   int session_cache_size = 0;  // The maximum number of cached TLS sessions, or 0 for no limit.
   seconds session_timeout{300};

@@ -16,7 +16,8 @@ namespace skein {
 namespace {
 
 bool hides_keys(const Call& call) {
-  return call.session.shuts(gate::kRights) && call.node.settings.acl_filter_keys;
+  return call.session.shuts(gate::kRights) && call.node.settings.acl_filter_keys &&
+         !may_read_all_keys(*call.session.user);
 }
 
 bool may_be_told(const Call& call, std::string_view key) {

@@ -22,7 +22,8 @@ TlsOptions tls_options(const TlsSettings& s) {
           .ciphers = s.tls_ciphers,
           .ciphersuites = s.tls_ciphersuites,
           .prefers_server_ciphers = s.tls_prefer_server_ciphers,
-          .verifies_host = s.tls_verify_host,
+          .verifies_host = s.tls_verify_host == TlsVerifyHost::kYes,
+          .verifies_name_with_public_cas = s.tls_verify_host == TlsVerifyHost::kAuto,
           .caches_sessions = s.tls_session_caching,
           .session_cache_size = s.tls_session_cache_size,
           .session_timeout = s.tls_session_cache_timeout};

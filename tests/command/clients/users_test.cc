@@ -96,18 +96,24 @@ TEST_F(UsersTest, RulesThatAreGivenAgainDoNotAddUp) {
   EXPECT_THAT(line("ACL LIST"), testing::HasSubstr(" -@all -@read +get -config -select\r\n"));
 }
 
-TEST_F(UsersTest, KeysAreFilteredOnRequest) {
+TEST_F(UsersTest, KeysAreFilteredByDefault) {
   BedClient& user = user_with("+@all %W~written (%R~own*)");
   for (int i = 0; i < 500; ++i) run("SET", "other" + std::to_string(i), "v");
   line("MSET own v written v");
-  EXPECT_EQ(texts_of(user.line("KEYS *")).size(), 502U);
-  ASSERT_EQ(line("CONFIG SET acl-filter-keys yes"), ok());
   EXPECT_EQ(user.line("KEYS *"), bulks({"own"}));
   EXPECT_EQ(user.line("SCAN 0 COUNT 10000"), array({bulk("0"), bulks({"own"})}));
   EXPECT_EQ(user.line("RANDOMKEY"), bulk("own"));
   line("DEL own");
   EXPECT_EQ(user.line("RANDOMKEY"), null());
   EXPECT_EQ(texts_of(line("KEYS *")).size(), 501U);
+  ASSERT_EQ(line("CONFIG SET acl-filter-keys no"), ok());
+  EXPECT_EQ(texts_of(user.line("KEYS *")).size(), 501U);
+}
+
+TEST_F(UsersTest, AReaderOfAllKeysAlsoSeesTheEmptyName) {
+  BedClient& user = user_with("+@read %R~*");
+  run("SET", "", "v");
+  EXPECT_EQ(user.line("KEYS *"), bulks({""}));
 }
 
 TEST_F(UsersTest, RefusalsAreToldWithoutPasswords) {
