@@ -1,10 +1,12 @@
 #include "blocking_client.h"
 
+#include <algorithm>
 #include <cstdlib>
 
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
+#include <skein/config/parse.h>
 #include <skein/resp/reply_errors.h>
 #include <skein/resp/request_text.h>
 
@@ -13,7 +15,9 @@
 
 namespace skein {
 
-Result<Login> parse_login(const std::string& named, const Settings& settings, const char* password_variable) {
+Result<Login> parse_login(const std::string& named, const LoadedConfig& loaded,
+                          const char* password_variable) {
+  const Settings& settings = loaded.config.settings();
   // Only an @ before the first colon ends a user name. A later one introduces the cluster bus port.
   const std::size_t at = std::string_view(named).substr(0, named.find(':')).find('@');
   const auto address = parse_server_address(at != std::string::npos ? named.substr(at + 1) : named);
@@ -36,7 +40,12 @@ Result<Login> parse_login(const std::string& named, const Settings& settings, co
     login.fallback_password = settings.masterauth;
   }
   if (given == nullptr) login.unset_variable = password_variable;
-  if (address->port == settings.tls_port || (settings.tls_replication && address->port != settings.port)) {
+  // The default of `port` says nothing about the server, whose TLS port may be 6379.
+  const bool names_port =
+      std::ranges::any_of(loaded.lines, [](const SettingLine& line) { return line.row->name == "port"; });
+  const bool is_plain_port = names_port && address->port == settings.port;
+  if (address->port == settings.tls_port || (settings.tls_replication && !is_plain_port)) {
+    login.may_be_plain_port = address->port == settings.port && address->port != settings.tls_port;
     if (auto entered = DiskConfigFiles().enter_directory(settings.dir.empty() ? "." : settings.dir); !entered)
       return entered.error().within(settings.dir);
     auto certificates = read_certificates(settings);
@@ -51,8 +60,11 @@ Result<void> BlockingClient::connect(const Login& login, const ServerAddress& ad
   if (login.tls != nullptr) Tls::of(loop_.get_executor()).use(login.tls);
   client_.read_replies(kLargestReply, kMostReplyParts);
   if (!client_.connect_blocking(address.host, address.port, {.uses_tls = login.tls != nullptr},
-                                read_boot_clock() + kConnectTimeout))
-    return last_error();
+                                read_boot_clock() + kConnectTimeout)) {
+    if (!login.may_be_plain_port || address != login.address) return last_error();
+    return Error(fmt::format("{} (if that port does not use TLS, add `port {}` to the configuration)",
+                             last_error().message(), address.port));
+  }
   const auto log_in = [&](const std::string& user, const std::string& password) {
     return client_.log_in_blocking(user, password, read_boot_clock() + timeout_);
   };

@@ -14,7 +14,7 @@
 
 namespace skein {
 
-struct Settings;
+struct LoadedConfig;
 
 // The server named on the command line, and how to log in there and at the other nodes of its cluster.
 struct Login {
@@ -26,11 +26,13 @@ struct Login {
   std::string fallback_user{};
   std::string fallback_password{};
   std::string_view unset_variable{};  // The environment variable that would override the settings' password.
+  bool may_be_plain_port =
+      false;  // TLS is used on the default `port`, which the configuration does not name.
 };
 
-// Parses [user@]host:port. The password comes from the environment variable or the settings. TLS is used if a
-// replica with these settings would use it.
-[[nodiscard]] Result<Login> parse_login(const std::string& named, const Settings& settings,
+// Parses [user@]host:port. The password comes from the environment variable or the settings. TLS is used for
+// `tls-port`, and with `tls-replication yes` for every port except a `port` that the configuration names.
+[[nodiscard]] Result<Login> parse_login(const std::string& named, const LoadedConfig& loaded,
                                         const char* password_variable = "REDISCLI_AUTH");
 
 [[nodiscard]] inline bool mentions(const Error& error, std::string_view text) {

@@ -4,6 +4,7 @@
 #include <unistd.h>
 #include <algorithm>
 #include <csignal>
+#include <cstdlib>
 #include <filesystem>
 
 #include <fmt/format.h>
@@ -56,8 +57,8 @@ std::vector<std::string> warnings_of(const CheckedConfig& checked) {
   return lines;
 }
 
-Result<TakeoverReport> ask_server(const CommandLine& command_line, const Settings& settings) {
-  const auto target = parse_login(command_line.checked_server, settings);
+Result<TakeoverReport> ask_server(const CommandLine& command_line, const LoadedConfig& loaded) {
+  const auto target = parse_login(command_line.checked_server, loaded);
   if (!target) return target.error();
   BlockingClient server;
   if (auto connected = server.connect(*target, target->address); !connected) return connected.error();
@@ -94,8 +95,7 @@ Result<Login> read_source_login(const CopyOptions& options) {
   CommandLine command_line;
   command_line.config_file = options.source_config;
   const auto loaded = load_config(command_line, std::nullopt, files);
-  auto login = loaded ? parse_login(options.source, loaded->config.settings(), "SKEIN_SOURCE_PASSWORD")
-                      : loaded.error();
+  auto login = loaded ? parse_login(options.source, *loaded, "SKEIN_SOURCE_PASSWORD") : loaded.error();
   if (auto returned = files.enter_directory(here); !returned) return returned.error().within(here);
   return login;
 }
@@ -118,12 +118,15 @@ int run_takeover_check(const CommandLine& command_line, const std::optional<std:
   prepare_streams();
   const std::string here = DiskConfigFiles().directory();
   CheckedConfig checked = check_on_disk(command_line, standard_input, here);
-  const Config config = checked.loaded ? checked.loaded->config : Config();
-  auto found = ask_server(command_line, config.settings());
+  Result<TakeoverReport> found =
+      Error("the configuration cannot be loaded, and it may require TLS for the password");
+  if (checked.loaded || std::getenv("REDISCLI_AUTH") == nullptr)
+    found = ask_server(command_line, checked.loaded ? *checked.loaded : LoadedConfig());
   if (!found) {
     for (const std::string& fault : checked.faults) fmt::print(stderr, "{}\n", fault);
     const bool wants_password = found.error().message().find("NOAUTH") != std::string::npos;
-    fmt::print(stderr, "{} cannot be checked: {}{}\n", command_line.checked_server, found.error().message(),
+    fmt::print(stderr, "{} cannot be checked: {}{}\n", without_credentials(command_line.checked_server),
+               found.error().message(),
                wants_password
                    ? ". Pass its configuration file, or set REDISCLI_AUTH and give the user as user@host:port"
                    : "");
@@ -155,7 +158,7 @@ int run_backup_task(const CommandLine& command_line, const std::optional<std::st
     DiskConfigFiles files;
     const auto loaded = load_config(command_line, standard_input, files);
     if (!loaded) return loaded.error();
-    const auto login = parse_login(command_line.checked_server, loaded->config.settings());
+    const auto login = parse_login(command_line.checked_server, *loaded);
     if (!login) return login.error();
     if (is_backup) return back_up(*login, path, completeness);
     const auto slots =
@@ -184,6 +187,7 @@ int run_backup_task(const CommandLine& command_line, const std::optional<std::st
 
 int run_copy_task(const CommandLine& command_line, const std::optional<std::string>& standard_input) {
   prepare_streams();
+  Completeness completeness(command_line.allow_incomplete);
   const auto outcome = [&]() -> Result<void> {
     const auto source = read_source_login(command_line.copy);
     if (!source) return source.error().within("the source");
@@ -191,11 +195,15 @@ int run_copy_task(const CommandLine& command_line, const std::optional<std::stri
     const auto loaded = load_config(command_line, standard_input, files);
     if (!loaded)
       return loaded.error().within("an option is unknown, or the target's configuration is invalid");
-    const auto target = parse_login(command_line.checked_server, loaded->config.settings());
+    const auto target = parse_login(command_line.checked_server, *loaded);
     if (!target) return target.error().within("the target");
-    return copy_live(*source, *target, command_line.copy, seconds(command_line.stall_seconds));
+    return copy_live(*source, *target, command_line.copy, seconds(command_line.stall_seconds), completeness);
   }();
-  if (outcome) return 0;
+  if (outcome && completeness.is_complete()) return 0;
+  if (outcome) {
+    fmt::print(stderr, "The copy has finished, but some keys have lost details. See the warnings above\n");
+    return 2;
+  }
   fmt::print(stderr, "The copy failed: {}\n", outcome.error().message());
   if (mentions(outcome.error(), "NOAUTH"))
     fmt::print(stderr,
@@ -207,8 +215,7 @@ int run_resize_task(const CommandLine& command_line, const std::optional<std::st
   prepare_streams();
   DiskConfigFiles files;
   const auto loaded = load_config(command_line, standard_input, files);
-  const Result<void> outcome =
-      loaded ? resize_cluster(command_line, loaded->config.settings()) : loaded.error();
+  const Result<void> outcome = loaded ? resize_cluster(command_line, *loaded) : loaded.error();
   if (!outcome) fmt::print(stderr, "The resize failed: {}\n", outcome.error().message());
   return outcome ? 0 : 1;
 }

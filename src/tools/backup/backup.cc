@@ -189,7 +189,7 @@ Result<void> back_up(const Login& login, const std::filesystem::path& path, Comp
                         .bytes = dump.bytes,
                         .crc32c = dump.crc32c});
     libraries.add(name_of(shard), dump.libraries);
-    warn_of_unfinished_restore(name_of(shard), dump);
+    warn_of_unfinished_restore(name_of(shard), dump, completeness);
   }
   libraries.warn_of_differences();
   if (auto committed = directory.commit(manifest, created); !committed) return committed;

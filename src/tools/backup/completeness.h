@@ -1,5 +1,5 @@
-// Decides what happens when a backup or restore finds that data is missing, and records for the exit status
-// whether any data was missing.
+// Decides what happens when a backup, restore or copy finds that data is missing, and records for the exit
+// status whether any data was missing.
 #pragma once
 
 #include <string>
@@ -21,6 +21,9 @@ class Completeness {
     print_warning(what);
     return {};
   }
+  // Records a loss that does not stop the tool. The caller prints the warning.
+  void mark_incomplete() { is_complete_ = false; }
+  [[nodiscard]] bool allows_incomplete() const { return allows_incomplete_; }
   [[nodiscard]] bool is_complete() const { return is_complete_; }
 
  private:

@@ -11,6 +11,7 @@
 #include <skein/persist/rdb_writer.h>
 #include <skein/server/restore_marker.h>
 
+#include "completeness.h"
 #include "progress.h"
 
 namespace skein {
@@ -56,11 +57,13 @@ void DumpSummary::set_position(const RdbFacts& facts) {
   if (owned) hidden_slots = hidden_slots - owned->slots;
 }
 
-void warn_of_unfinished_restore(std::string_view origin, const DumpSummary& summary) {
-  if (!summary.marker.empty())
-    print_warning(fmt::format("{} has the key {}, so its data comes from an unfinished {} and may lack keys",
-                              origin, summary.marker,
-                              summary.marker == backup::kCopyMarker ? "copy" : "restore"));
+void warn_of_unfinished_restore(std::string_view origin, const DumpSummary& summary,
+                                Completeness& completeness) {
+  if (summary.marker.empty()) return;
+  completeness.mark_incomplete();
+  print_warning(fmt::format("{} has the key {}, so its data comes from an unfinished {} and may lack keys",
+                            origin, summary.marker,
+                            summary.marker == backup::kCopyMarker ? "copy" : "restore"));
 }
 
 DumpScanner::DumpScanner(const SlotBitmap& slots, UnixMillis now,

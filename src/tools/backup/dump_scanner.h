@@ -43,7 +43,11 @@ struct DumpSummary {
   void count_key(int db, const Entry& entry, UnixMillis now);
 };
 
-void warn_of_unfinished_restore(std::string_view origin, const DumpSummary& summary);
+class Completeness;
+
+// Warns, and marks the result as incomplete, if the data comes from an unfinished copy or restore.
+void warn_of_unfinished_restore(std::string_view origin, const DumpSummary& summary,
+                                Completeness& completeness);
 
 class DumpScanner {
  public:

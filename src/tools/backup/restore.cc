@@ -23,6 +23,36 @@ namespace skein {
 
 namespace {
 
+// Counts the keys that several files have. It keeps a hash of each key in a slot that several files use. The
+// lists are per slot, which makes a collision unlikely even among billions of keys.
+class OverwriteCounter {
+ public:
+  void add_file(const SlotBitmap& slots) {
+    shared_slots_ = shared_slots_ | (used_slots_ & slots);
+    used_slots_ = used_slots_ | slots;
+  }
+
+  // Requires that all files have been added.
+  void add_key(int db, std::string_view key) {
+    if (const Slot slot = slot_of_key(key); shared_slots_.has(slot))
+      hashes_[slot.value].push_back(std::hash<std::string_view>{}(key) + static_cast<std::size_t>(db));
+  }
+
+  [[nodiscard]] std::uint64_t count() {
+    std::uint64_t overwritten = 0;
+    for (std::vector<std::size_t>& hashes : hashes_) {
+      std::ranges::sort(hashes);
+      overwritten += std::ranges::unique(hashes).size();
+    }
+    return overwritten;
+  }
+
+ private:
+  SlotBitmap used_slots_;
+  SlotBitmap shared_slots_;
+  std::vector<std::vector<std::size_t>> hashes_ = std::vector<std::vector<std::size_t>>(kSlotCount);
+};
+
 class Restore {
  public:
   explicit Restore(const RestoreOptions& options) : options_(options) {}
@@ -47,6 +77,12 @@ class Restore {
       return Error(
           saved.error().message() +
           ". All keys were written, but a crash can lose them. Fix the cause and run BGSAVE there. If that node has restarted, restore again");
+    if (const std::uint64_t overwritten = overwrites_.count(); overwritten > 0) {
+      print_warning(fmt::format("a later file has overwritten {} of an earlier one",
+                                counted(overwritten, "key", "keys")));
+      options_.completeness.mark_incomplete();
+      keys_ -= overwritten;
+    }
     fmt::print("Restored {} and {} into {}\n", counted(keys_, "key", "keys"),
                counted(libraries_.size() - skipped_libraries_, "function library", "function libraries"),
                counted(writers_.size(), "shard", "shards"));
@@ -91,6 +127,7 @@ class Restore {
       fingerprint_ += fmt::format("{}:{:08x} ", summary.bytes, summary.crc32c);
       databases_.insert(summary.databases.begin(), summary.databases.end());
       foreign_keys_ += summary.foreign_keys;
+      overwrites_.add_file(summary.used_slots);
       versions.add(source.name(), summary.libraries);
     }
     if (options_.before_last_flush) fingerprint_ += "before-last-flush";
@@ -190,6 +227,7 @@ class Restore {
       return is_repeated_ ? owner_of(entry.key()).remove_partial(db, entry) : Result<void>();
     }
     ++keys_;
+    overwrites_.add_key(db, entry.key());
     return owner_of(entry.key()).write(db, entry, now);
   }
 
@@ -246,6 +284,7 @@ class Restore {
   RestoreOptions options_;
   std::deque<ShardWriter> writers_;
   std::vector<ShardWriter*> owners_ = std::vector<ShardWriter*>(kSlotCount);
+  OverwriteCounter overwrites_;
   std::string fingerprint_;
   std::set<int> databases_{0};
   std::vector<LibraryVersions::Version> libraries_;

@@ -101,7 +101,7 @@ Result<std::vector<RestoreSource>> select_sources(const std::filesystem::path& p
     if (!plan.steps[i].is_used) continue;
     RestoreSource& source = sources.emplace_back(std::move(*files[i].source));
     source.restrict_to(plan.steps[i].slots);
-    warn_of_unfinished_restore(source.name(), source.summary());
+    warn_of_unfinished_restore(source.name(), source.summary(), options.completeness);
   }
   if (auto complete = check_origins(sources, options.completeness); !complete) return complete.error();
   for (RestoreSource& source : sources) source.restrict_to(options.slots);

@@ -3,6 +3,7 @@
 
 #include <skein/config/command_line.h>
 
+#include "backup/completeness.h"
 #include "command_kinds.h"
 #include "console.h"
 #include "locator.h"
@@ -14,6 +15,7 @@ namespace skein::copy {
 struct Context {
   const CopyOptions& options;
   seconds stall_timeout;
+  Completeness& completeness;
   Locator source;
   Locator target;
   Console console{};

@@ -116,8 +116,8 @@ class LiveCopy {
 }  // namespace copy
 
 Result<void> copy_live(const Login& source, const Login& target, const CopyOptions& options,
-                       seconds stall_timeout) {
-  copy::Context context{options, stall_timeout, copy::Locator(source), copy::Locator(target)};
+                       seconds stall_timeout, Completeness& completeness) {
+  copy::Context context{options, stall_timeout, completeness, copy::Locator(source), copy::Locator(target)};
   return copy::LiveCopy(context).run();
 }
 

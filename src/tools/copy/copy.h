@@ -4,13 +4,14 @@
 
 #include <skein/config/command_line.h>
 
+#include "backup/completeness.h"
 #include "blocking_client.h"
 
 namespace skein {
 
 // Succeeds only if the target has equalled the source at the cutover, and has been saved. Handles SIGUSR1 and
-// the termination signals, and leaves them blocked.
+// the termination signals, and leaves them blocked. `completeness` decides whether keys may lose details.
 Result<void> copy_live(const Login& source, const Login& target, const CopyOptions& options,
-                       seconds stall_timeout);
+                       seconds stall_timeout, Completeness& completeness);
 
 }  // namespace skein

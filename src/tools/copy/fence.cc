@@ -5,7 +5,6 @@
 #include <mutex>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <skein/base/text.h>
 
@@ -200,10 +199,10 @@ std::string Fence::describe_undo(bool only_fenced) const {
     for (const Setting& setting : node.settings) {
       if (setting.original == setting.fenced) continue;
       if (setting.is_shared && !shared.insert(setting.directive).second) continue;
-      text +=
-          fmt::format("\n  redis-cli -e -h {} -p {}{}{} {}", node.address.host, node.address.port,
-                      login.tls != nullptr ? " --tls" : "", login.user.empty() ? "" : " --user " + login.user,
-                      fmt::join(setting.command(setting.original), " "));
+      text += fmt::format("\n  redis-cli -e -h {} -p {}{}{}", shell_quote(node.address.host),
+                          node.address.port, login.tls != nullptr ? " --tls" : "",
+                          login.user.empty() ? "" : " --user " + shell_quote(login.user));
+      for (const std::string_view word : setting.command(setting.original)) text += " " + shell_quote(word);
     }
   }
   if (text.empty()) return text;

@@ -48,17 +48,23 @@ Result<void> KeyCopier::remove(int db, std::string_view key) {
 
 Result<void> KeyCopier::write_dump(int db, const SizedKey& key, const Reply& payload, const Reply& expiry) {
   if (payload.kind == Reply::Kind::kNull || expiry.number == kMissing) return remove(db, key.name);
-  const auto warn = [&](std::string_view loss) {
-    // The text begins with the key's name, which would make each warning different.
-    context_.console.warn_once("some keys are copied with a loss" +
-                               std::string(loss.substr(loss.rfind("): ") + 1)));
-  };
+  std::string loss;
+  // The text begins with the key's name, which would make each warning different.
+  const auto warn = [&](std::string_view text) { loss = text.substr(text.rfind("): ") + 1); };
   const auto entry = is_dump_payload(payload.text)
                          ? restore_value(payload.text, key.name, expiry_in(expiry), rules_, warn)
                          : Error("its DUMP payload has an unknown version or a wrong checksum");
   if (!entry)
     return context_.console.fail(fmt::format("the key {} in database {} cannot be copied: {}",
                                              show_key(key.name), db, entry.error().message()));
+  if (!loss.empty()) {
+    if (!context_.completeness.allows_incomplete())
+      return context_.console.fail(fmt::format(
+          "the key {} in database {} can only be copied with a loss{}. To accept that, add --allow-incomplete",
+          show_key(key.name), db, loss.substr(0, loss.find_last_not_of('.') + 1)));
+    context_.completeness.mark_incomplete();
+    context_.console.warn_once("some keys are copied with a loss" + loss);
+  }
   if ((*entry)->type() == ValueType::kStream) streams_[std::string(key.name)] = key.bytes;
   has_seen_expiring_fields_ = has_seen_expiring_fields_ || (*entry)->has_expiring_fields();
   return target_.write(context_.target_db(db), **entry);

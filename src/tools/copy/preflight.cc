@@ -80,6 +80,15 @@ Result<void> check_permissions(Source& source, Target& target, int db) {
     const auto reply = target.owner_of(key).writer.link().call(command);
     if (!reply && is_unavailable_command(reply.error())) return reply.error();
   }
+  for (SourceNode& node : source.nodes()) {
+    if (auto sees_all = node.check_sees_all_keys(); !sees_all) return sees_all;
+  }
+  // A rescan must see all keys of the target, in order to remove the stale ones.
+  for (Target::Node& node : target.nodes()) {
+    const auto reply = node.writer.link().call({"GET", "\x01"});
+    if (!reply && mentions(reply.error(), "NOPERM"))
+      return reply.error().within("the target's user needs ~*");
+  }
   return {};
 }
 

@@ -38,6 +38,24 @@ Result<std::vector<Reply>> SourceNode::ask(int db, const std::vector<BlockingCli
   return replies;
 }
 
+// The user may not be allowed to read its own ACL rules, so this tries every one-character name. A server
+// checks permissions before it redirects.
+Result<void> SourceNode::check_sees_all_keys() {
+  std::string names;
+  for (char c = '!'; c <= '~'; ++c) names += c;
+  std::vector<BlockingClient::Words> probes;
+  probes.reserve(names.size());
+  for (const char& c : names) probes.push_back({"GETRANGE", std::string_view(&c, 1), "0", "0"});
+  const auto replies = primary_.client->ask(probes);
+  if (!replies) return replies.error().within(name());
+  for (const Reply& reply : *replies) {
+    if (reply.kind == Reply::Kind::kError && reply.text.starts_with("NOPERM"))
+      return Error(fmt::format("{}: the user may not read all keys ({}). Give it %R~*", name(),
+                               errors::shown(reply.text, 512)));
+  }
+  return {};
+}
+
 Result<void> SourceNode::refresh(CommandKinds& kinds, LayoutCheck check) {
   auto now = read_status([&](const BlockingClient::Words& command) { return primary_.client->call(command); },
                          kinds);

@@ -232,9 +232,9 @@ class Resizer {
 
 namespace skein {
 
-Result<void> resize_cluster(const CommandLine& command_line, const Settings& settings) {
+Result<void> resize_cluster(const CommandLine& command_line, const LoadedConfig& loaded) {
   std::string_view others = command_line.checked_server;
-  const auto login = parse_login(std::string(take_until(',', others)), settings);
+  const auto login = parse_login(std::string(take_until(',', others)), loaded);
   if (!login) return login.error();
   resize::Resizer resizer(*login, command_line.shards);
   if (auto added = resizer.add_targets(fmt::format("{},{}", login->address.text(), others), true); !added)

@@ -6,9 +6,9 @@
 namespace skein {
 
 struct CommandLine;
-struct Settings;
+struct LoadedConfig;
 
 // Prints each step. Succeeds only after all nodes that stay have reported the requested layout.
-Result<void> resize_cluster(const CommandLine& command_line, const Settings& settings);
+Result<void> resize_cluster(const CommandLine& command_line, const LoadedConfig& loaded);
 
 }  // namespace skein
