@@ -96,17 +96,19 @@ std::string check_administrator(const std::optional<User>& user, const Settings&
 std::string check_replication_user(const std::optional<User>& user, const Settings& settings,
                                    const CommandTable& commands) {
   // A replica that logs in by its certificate has a user that the settings do not name.
-  if (settings.masterauth.empty() && settings.tls_replication &&
+  if (settings.effective_masterauth().empty() && settings.tls_replication &&
       settings.tls_auth_clients_user != TlsUserField::kOff)
     return {};
   if (user && user->is_on && !user->takes_any_password &&
-      (settings.masterauth.empty() || !has_password_hash(*user, sha256_hex(settings.masterauth))))
+      (settings.effective_masterauth().empty() ||
+       !has_password_hash(*user, sha256_hex(settings.effective_masterauth()))))
     return "not accept the password in masterauth";
   return check_user_may_run(user, {"psync", "replconf", "ping"}, commands);
 }
 
 std::string_view replication_user_name(const Settings& settings) {
-  return settings.masteruser.empty() || settings.masterauth.empty() ? kDefaultUserName : settings.masteruser;
+  return settings.masteruser.empty() || settings.effective_masterauth().empty() ? kDefaultUserName
+                                                                                : settings.masteruser;
 }
 
 }  // namespace skein

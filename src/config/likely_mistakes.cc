@@ -26,12 +26,6 @@ std::vector<LikelyMistake> find_likely_mistakes(const LoadedConfig& loaded) {
   if (!settings.is_on_bus() && !settings.cluster_seeds.empty())
     found.push_back(
         {"cluster-seeds", "cluster-seeds has no effect without cluster-enabled yes or group-name"});
-  if (!settings.cluster_seeds.empty() && !settings.requirepass.empty() && settings.masterauth.empty()) {
-    found.push_back(
-        {"requirepass",
-         "requirepass is set, but masterauth is not. Any node can become a replica, and then needs "
-         "masterauth to log in to its primary"});
-  }
   // ACL rules can give the default user several passwords.
   const bool has_acl_rules = !loaded.user_lines.empty() || !settings.aclfile.empty();
   if (settings.is_on_bus() && !has_acl_rules && settings.masteruser.empty() &&

@@ -41,7 +41,8 @@ inline constexpr std::array kReplicationRows{
     special("replicaof", "", kReplicaofField).also("slaveof").at_start().trait(kManyWords).needs(2),
     /// The ACL user as which a replica authenticates to its primary.
     text<&S::masteruser>("masteruser", "").trait(kSensitive),
-    /// The password with which a replica authenticates to its primary.
+    /// The password with which a replica authenticates to its primary. If empty, `requirepass` is used,
+    /// unless `masteruser` or `tls-auth-clients-user` is set.
     text<&S::masterauth>("masterauth", "").trait(kSensitive),
     /// Lets a replica serve reads while its link to the primary is down, instead of replying `MASTERDOWN`.
     boolean<&S::replica_serve_stale_data>("replica-serve-stale-data", "yes").also("slave-serve-stale-data"),

@@ -138,13 +138,13 @@ void PrimaryLinkMachine::on_pong(const std::string& line, MonoTime now, Effects&
     return;
   }
   say(effects, Say::Level::kNotice, "Master replied to PING, replication can continue...");
-  introduce(effects);
+  introduce(!settings_.is_password_implied || !line.starts_with('+'), effects);
 }
 
-void PrimaryLinkMachine::introduce(Effects& effects) {
+void PrimaryLinkMachine::introduce(bool logs_in, Effects& effects) {
   std::vector<Question> open;
   std::string bytes;
-  if (!settings_.password.empty()) {
+  if (logs_in && !settings_.password.empty()) {
     request_text::append(bytes, auth_command(settings_.user, settings_.password));
     open.push_back(Question::kAuth);
   }

@@ -80,9 +80,6 @@ std::string describe_configured_survival(const Settings& settings) {
         fmt::format(" To survive the loss of a host, each primary needs at least {} replicas.", needed + 1);
   if (settings.has_group_name() && settings.cluster_seeds.empty())
     text += " Without cluster-seeds, this node is a standalone server until it has joined a group.";
-  if (settings.is_on_bus() && !settings.cluster_witness && !settings.requirepass.empty() &&
-      settings.masterauth.empty())
-    text += " Without masterauth, this node cannot replicate from a node that has the same requirepass.";
   if (settings.cluster_replica_no_failover || (!settings.cluster_enabled && settings.replica_priority == 0))
     text += " A failover needs another node, because this file forbids the promotion of this one.";
   return text;

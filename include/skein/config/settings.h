@@ -299,7 +299,7 @@ struct PersistenceSettings {
 struct ReplicationSettings {
   PrimaryAddress replicaof;
   std::string masteruser;
-  std::string masterauth;
+  std::string masterauth;  // As configured. Logins use Settings::effective_masterauth().
   bool replica_serve_stale_data{};
   bool replica_read_only{};
   bool replica_lazy_flush{};
@@ -412,6 +412,9 @@ struct TlsSettings {
   int tls_session_cache_size{};
   seconds tls_session_cache_timeout{};
   bool tls_cluster{};
+  // This is not a directive. It is true if the configuration does not name `tls-cluster`, which is on because
+  // the node serves only TLS.
+  bool is_tls_cluster_implied{};
   bool tls_replication{};
   bool metrics_tls{};
   TlsAuthClients tls_auth_clients{};
@@ -458,6 +461,15 @@ struct Settings : NetworkSettings,
   [[nodiscard]] const Compat& compat() const { return compat_of(redis_compat_version); }
   // Of the files and payloads that are for nobody in particular.
   [[nodiscard]] RdbAudience rdb_audience() const { return audience_of(rdb_format, oldest_peer()); }
+  // Returns whether `masterauth` is unset and `requirepass` takes its place. It does not if the node logs in
+  // as another user, or may log in with its certificate.
+  [[nodiscard]] bool masterauth_follows_requirepass() const {
+    return masterauth.empty() && masteruser.empty() && tls_auth_clients_user == TlsUserField::kOff;
+  }
+  // Returns the password with which this node logs in to other nodes, or an empty string if it has none.
+  [[nodiscard]] const std::string& effective_masterauth() const {
+    return masterauth_follows_requirepass() ? requirepass : masterauth;
+  }
   // The port by which this server is named to people, and in the names of its files.
   [[nodiscard]] std::uint16_t main_port() const { return port != 0 ? port : tls_port; }
   // The port that replicas and Sentinels are told.

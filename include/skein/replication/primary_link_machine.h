@@ -78,6 +78,8 @@ class PrimaryLinkMachine {
     std::string announced_ip;
     nanoseconds timeout{seconds{60}};  // repl-timeout
     bool may_be_promoted = true;       // Otherwise the primary need not check this replica.
+    // The password is this node's requirepass, which is not sent to a primary that answers PING without it.
+    bool is_password_implied = false;
   };
   // The place in a history that this node holds, and wants to go on from.
   struct Place {
@@ -217,7 +219,7 @@ class PrimaryLinkMachine {
   void on_continue(std::string_view rest, const std::optional<Place>& place, MonoTime now, Effects& effects);
   void on_psync_refused(const std::string& line, MonoTime now, Effects& effects);
   void on_payload_head(const std::string& line, MonoTime now, Effects& effects);
-  void introduce(Effects& effects);
+  void introduce(bool logs_in, Effects& effects);
   void ask(const std::optional<Place>& place, Effects& effects);
   void take_payload(std::string_view& bytes, Effects& effects);
   void take_counted(Receiving& receiving, std::string_view& bytes, Effects& effects);

@@ -12,7 +12,7 @@ TakeoverRequest::TakeoverRequest(asio::io_context& loop, const Settings& setting
                                  std::function<void(const std::string&)> refused)
     : refused_(std::move(refused)), client_(std::make_shared<RespClient>(loop.get_executor(), this)) {
   client_->read_replies(RespClient::kReadSize, 0);
-  client_->log_in(settings.masteruser, settings.masterauth);
+  client_->log_in(settings.masteruser, settings.effective_masterauth());
   force ? client_->send_command({"CLUSTER", "FAILOVER", "FORCE"})
         : client_->send_command({"CLUSTER", "FAILOVER"});
   client_->connect(host, port, {.source = settings.bind_source_addr, .uses_tls = settings.tls_replication});

@@ -141,7 +141,8 @@ bool Fingerprints::can_log_in() const {
   const Settings& settings = parts_.config.settings();
   const auto user = parts_.access.users().find(settings.masteruser.empty() ? "default" : settings.masteruser);
   return user != nullptr && user->is_on && may_fetch(*user) &&
-         (user->takes_any_password || std::ranges::count(user->digests, sha256_hex(settings.masterauth)) > 0);
+         (user->takes_any_password ||
+          std::ranges::count(user->digests, sha256_hex(settings.effective_masterauth())) > 0);
 }
 
 bool Fingerprints::fetch_passwords() {

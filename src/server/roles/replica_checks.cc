@@ -107,7 +107,7 @@ void ReplicaChecks::start(Check& check, MonoTime now) const {
   if (check.client != nullptr) check.client->close();
   check.client = std::make_shared<RespClient>(parts_.loop.get_executor(), &check);
   check.client->read_replies(RespClient::kReadSize, 0);
-  check.client->log_in(settings.masteruser, settings.masterauth);
+  check.client->log_in(settings.masteruser, settings.effective_masterauth());
   check.client->send_command({"REPLCONF", std::string(wire_words::kSuccessorCheck), "1"});
   check.client->connect(host, port,
                         {.source = settings.bind_source_addr, .uses_tls = settings.tls_replication});

@@ -117,6 +117,11 @@ class SharedEditor {
       if (!user) return user.error();
       set_only_password(*user, config_->requirepass);
       put(shared_user_name(kDefaultUserName), encode_shared_user(*user));
+      // The other nodes get only a hash of the password, which an unset masterauth cannot follow.
+      if (config_->masterauth_follows_requirepass() && !config_->requirepass.empty()) {
+        (void)config_.set("masterauth", config_->requirepass);
+        put("masterauth", config_->masterauth);
+      }
     }
     return {};
   }

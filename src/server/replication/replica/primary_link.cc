@@ -49,12 +49,13 @@ PrimaryLink::PrimaryLink(Parts parts, Owner& owner)
 PrimaryLinkMachine::Settings PrimaryLink::settings_of_link() const {
   const Settings& settings = parts_.config.settings();
   return {.user = settings.masteruser,
-          .password = settings.masterauth,
+          .password = settings.effective_masterauth(),
           .listening_port = settings.replica_announce_port != 0 ? settings.replica_announce_port
                                                                 : settings.replication_port(),
           .announced_ip = settings.replica_announce_ip,
           .timeout = as_timeout(settings.repl_timeout),
-          .may_be_promoted = settings.is_on_bus() || settings.replica_priority != 0};
+          .may_be_promoted = settings.is_on_bus() || settings.replica_priority != 0,
+          .is_password_implied = settings.masterauth_follows_requirepass()};
 }
 
 // Outside a cluster the port is the operator's to name, so the link stays until he has.
