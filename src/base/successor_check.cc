@@ -25,7 +25,7 @@ constexpr auto kObstacleTexts = std::to_array<ObstacleText>({
      "set masterauth on the primary too, and check masteruser there, and the replica's users and protected-mode"},
     {"storage", "it cannot write its files", "free disk space there, or make its directory writable"},
     {"maxmemory", "its maxmemory is lower than its primary's and than the memory that it uses",
-     "raise maxmemory there, in the configuration file too"},
+     "raise maxmemory there, in the configuration file too, or its container's memory limit"},
     {"no-restart", "it would not return with its data after a restart", "see CLUSTER DOCTOR there"},
 });
 static_assert(kObstacleTexts.size() == static_cast<std::size_t>(Obstacle::kNoRestart) + 1);

@@ -156,6 +156,13 @@ Config::Config() {
   }
 }
 
+void Config::found_container_limit(std::uint64_t bytes) {
+  // The reserve is for the program, its buffers and the allocator's overhead.
+  constexpr std::uint64_t kMinReserve = std::uint64_t{32} << 20;
+  settings_.container_memory_limit = bytes;
+  settings_.memory_ceiling = bytes - std::min(std::max(bytes / 10, kMinReserve), bytes / 2);
+}
+
 std::string Config::text(const Directive& row) const {
   SKEIN_ASSERT(row.has_value());
   if (row.kind == ValueKind::kSpecial) return row.special.print(settings_);

@@ -104,6 +104,12 @@ bool ClusterRouter::is_moving(Slot slot) const {
   return topology_ && !(topology_->migrating_to(slot).is_none() && topology_->importing_from(slot).is_none());
 }
 
+std::optional<NodeId> ClusterRouter::migration_target(Slot slot) const {
+  if (!topology_ || topology_->migrating_to(slot).is_none()) return std::nullopt;
+  const auto& target = topology_->node(topology_->migrating_to(slot));
+  return target.is_primary() ? std::optional(target.id) : std::nullopt;
+}
+
 bool ClusterRouter::has_all_keys_of(Slot slot) const {
   return topology_ && !blocked_.has(slot) && topology_->is_in_own_shard(slot);
 }

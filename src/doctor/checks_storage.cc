@@ -74,29 +74,23 @@ std::optional<Problem> memory_is_full(const NodeCondition& node) {
   const auto& memory = *node.memory_shortage;
   const bool evicts = memory.policy != "noeviction";
   const std::uint64_t suggested_mb = ((memory.used + (memory.used / 4)) >> 20) + 1;
-  const std::uint64_t container_mb = node.container_memory.limit >> 20;
+  const std::uint64_t container_mb = memory.container_limit >> 20;
   const bool exceeds_container = container_mb != 0 && suggested_mb > container_mb * 3 / 4;
+  std::string limit = "maxmemory is reached";
+  std::string raise =
+      fmt::format("{}CONFIG SET maxmemory {}mb, if the host has that much to spare",
+                  exceeds_container ? "raise the container's memory limit, then " : "", suggested_mb);
+  if (memory.is_limited_by_container) {
+    limit = fmt::format("the container's memory limit of {} MiB is nearly reached", container_mb);
+    raise = "raise the container's memory limit";
+  }
   return Problem{
-      fmt::format("maxmemory is reached, and commands that need memory are refused (OOM): {} "
-                  "of {} bytes are used, and {}",
-                  memory.used, memory.limit,
+      fmt::format("{}, and commands that need memory are refused (OOM): {} of {} bytes are used, and {}",
+                  limit, memory.used, memory.limit,
                   evicts ? fmt::format("{} finds no key to evict", memory.policy)
                          : std::string("maxmemory-policy noeviction forbids eviction")),
-      fmt::format(
-          "{}CONFIG SET maxmemory {}mb, if the host has that much to spare. Otherwise delete keys, or let a cache evict them with CONFIG SET maxmemory-policy allkeys-lru",
-          exceeds_container ? "raise the container's memory limit, then " : "", suggested_mb)};
-}
-
-std::optional<Problem> maxmemory_exceeds_container(const NodeCondition& node) {
-  const auto [limit, maxmemory] = node.container_memory;
-  if (limit == 0 || maxmemory < limit) return std::nullopt;
-  return Problem{
-      fmt::format(
-          "maxmemory ({} MiB) is not below the container's memory limit ({} MiB), so the kernel may kill the server before maxmemory takes effect",
-          maxmemory >> 20, limit >> 20),
-      fmt::format(
-          "raise the container's limit to {} MiB, or run CONFIG SET maxmemory {}mb if the data fits; the rest is for buffers and background saves",
-          maxmemory >> 19, limit >> 21)};
+      raise +
+          ". Otherwise delete keys, or let a cache evict them with CONFIG SET maxmemory-policy allkeys-lru"};
 }
 
 std::optional<Problem> memory_is_fragmented(const NodeCondition& node) {
@@ -223,7 +217,6 @@ constexpr Check kStorageChecks[] = {
     {FindingId::kSnapshotsFail, snapshots_fail},
     {FindingId::kMemoryFull, memory_is_full},
     {FindingId::kClusterStateUnsaved, cluster_state_unsaved},
-    {FindingId::kContainerMemory, maxmemory_exceeds_container},
     {FindingId::kRestoreUnfinished, restore_is_unfinished},
     {FindingId::kLastSnapshotFailed, last_snapshot_failed},
     {FindingId::kKeptCopyUnwritten, kept_copy_is_unwritten},

@@ -13,15 +13,18 @@ IoThreads::IoThreads(ClientNet& net, std::size_t workers, std::size_t ring_bytes
       doorbell_(std::make_unique<Doorbell>()),
       watch_(std::make_unique<DoorbellWatch>(net.loop(), *doorbell_)) {
   SKEIN_ASSERT(workers > 0 && ring_bytes >= kMinRingBytes);
-  for (std::size_t i = 1; i <= workers; ++i)
-    links_.push_back(std::make_unique<WorkerLink>(i, ring_bytes, *doorbell_));
+  for (std::size_t i = 1; i <= workers && start_result_; ++i) {
+    auto link = std::make_unique<WorkerLink>(ring_bytes, *doorbell_);
+    start_result_ = link->start(i);
+    if (start_result_) links_.push_back(std::move(link));
+  }
   net_.set_relay(this);
 }
 
 IoThreads::~IoThreads() { net_.set_relay(nullptr); }
 
 void IoThreads::offload(ClientConnection& connection) {
-  if (is_shutting_down_ || !connection.may_become_remote()) return;
+  if (is_shutting_down_ || links_.empty() || !connection.may_become_remote()) return;
   (*std::ranges::min_element(links_, {}, &WorkerLink::connections))->adopt(connection);
 }
 

@@ -27,20 +27,24 @@ struct NameLookup::Job {
 
 class NameLookup::Worker {
  public:
-  static void add(std::shared_ptr<Job> job) {
+  // Fails if the thread cannot be started. The next call tries again.
+  static Result<void> add(std::shared_ptr<Job> job) {
     static auto* const worker = new Worker;  // as long as the process: its thread is never joined
     {
       const std::lock_guard hold(worker->mutex_);
+      if (!worker->has_thread_) {
+        auto thread = start_quiet_thread([] { worker->run(); });
+        if (!thread) return thread.error();
+        thread->detach();  // a lookup cannot be broken off
+        worker->has_thread_ = true;
+      }
       worker->jobs_.push_back(std::move(job));
     }
     worker->wake_.notify_one();
+    return {};
   }
 
  private:
-  Worker() {
-    start_quiet_thread([this] { run(); }).detach();  // a lookup cannot be broken off
-  }
-
   [[noreturn]] void run() {
     for (;;) {
       std::unique_lock hold(mutex_);
@@ -77,6 +81,7 @@ class NameLookup::Worker {
   std::mutex mutex_;
   std::condition_variable wake_;
   std::deque<std::shared_ptr<Job>> jobs_;
+  bool has_thread_ = false;
 };
 
 NameLookup::NameLookup(asio::any_io_executor executor) : executor_(std::move(executor)) {}
@@ -89,7 +94,11 @@ void NameLookup::start(const std::string& host, std::uint16_t port, Done done) {
   job_->host = host;
   job_->port = port;
   job_->asked_by = this;
-  Worker::add(job_);
+  if (const auto added = Worker::add(job_); !added) {
+    asio::post(executor_, [job = job_, why = added.error().message()] {
+      if (job->asked_by != nullptr) job->asked_by->finish({}, why);
+    });
+  }
 }
 
 void NameLookup::cancel() {

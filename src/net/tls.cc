@@ -29,9 +29,15 @@ void Tls::shutdown() { const auto ending = std::exchange(lanes_, {}); }
 
 std::uint64_t Tls::shake_hands(Lane lane, ByteStream stream, HandshakeOptions options, Done done) {
   std::unique_ptr<HandshakeThread>& thread = lanes_.at(static_cast<std::size_t>(lane));
-  if (thread == nullptr && context_ != nullptr) thread = HandshakeThread::start(executor_);
-  if (thread == nullptr || context_ == nullptr) {
-    const char* const why = context_ == nullptr ? kNoCertificates : "the process is out of file descriptors";
+  std::string why;
+  if (context_ == nullptr) {
+    why = kNoCertificates;
+  } else if (thread == nullptr) {
+    auto started = HandshakeThread::start(executor_);
+    if (started) thread = std::move(*started);
+    if (!started) why = started.error().message();
+  }
+  if (!why.empty()) {
     asio::post(executor_, [done = std::move(done), why] { done({.why = why}); });
     return 0;
   }

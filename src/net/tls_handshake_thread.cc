@@ -29,11 +29,14 @@ HandshakeThread::HandshakeThread(asio::any_io_executor executor)
       epoll_fd_(::epoll_create1(EPOLL_CLOEXEC)),
       wakeup_fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
 
-std::unique_ptr<HandshakeThread> HandshakeThread::start(const asio::any_io_executor& executor) {
+Result<std::unique_ptr<HandshakeThread>> HandshakeThread::start(const asio::any_io_executor& executor) {
   std::unique_ptr<HandshakeThread> made(new HandshakeThread(executor));
   epoll_event event{.events = EPOLLIN, .data = {.u64 = kWakeup}};
-  if (::epoll_ctl(made->epoll_fd_, EPOLL_CTL_ADD, made->wakeup_fd_, &event) != 0) return nullptr;
-  made->thread_ = start_quiet_thread([thread = made.get()] { thread->run(); });
+  if (::epoll_ctl(made->epoll_fd_, EPOLL_CTL_ADD, made->wakeup_fd_, &event) != 0)
+    return Error("the process is out of file descriptors");
+  auto started = start_quiet_thread([thread = made.get()] { thread->run(); });
+  if (!started) return started.error();
+  made->thread_ = std::move(*started);
   return made;
 }
 

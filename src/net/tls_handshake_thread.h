@@ -13,6 +13,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include <skein/base/result.h>
 #include <skein/net/handshake_queue.h>
 #include <skein/net/tls.h>
 
@@ -22,8 +23,8 @@ namespace skein {
 
 class HandshakeThread {
  public:
-  // Starts the thread. Returns null if the process is out of file descriptors.
-  [[nodiscard]] static std::unique_ptr<HandshakeThread> start(const asio::any_io_executor& executor);
+  // Starts the thread. Fails if the process is out of file descriptors or may not start another thread.
+  [[nodiscard]] static Result<std::unique_ptr<HandshakeThread>> start(const asio::any_io_executor& executor);
   HandshakeThread(const HandshakeThread&) = delete;
   HandshakeThread& operator=(const HandshakeThread&) = delete;
   // Closes the connections of unfinished handshakes without calling their callbacks.

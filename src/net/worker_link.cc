@@ -30,13 +30,18 @@ void drop_message(const MessageRing<ToMain>::Message& message) {
 
 }  // namespace
 
-WorkerLink::WorkerLink(std::size_t number, std::size_t ring_bytes, Doorbell& main_doorbell)
-    : channel_(ring_bytes, main_doorbell) {
-  thread_ = start_quiet_thread([this, name = fmt::format("io_thd_{}", number)] {
+WorkerLink::WorkerLink(std::size_t ring_bytes, Doorbell& main_doorbell)
+    : channel_(ring_bytes, main_doorbell) {}
+
+Result<void> WorkerLink::start(std::size_t number) {
+  auto started = start_quiet_thread([this, name = fmt::format("io_thd_{}", number)] {
     ::pthread_setname_np(::pthread_self(), name.c_str());
     run_io_worker(channel_);
   });
+  if (!started) return started.error();
+  thread_ = std::move(*started);
   channel_.has_started.wait();
+  return {};
 }
 
 IoThreads::Figures WorkerLink::figures() {

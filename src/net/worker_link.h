@@ -8,6 +8,7 @@
 #include <thread>
 #include <vector>
 
+#include <skein/base/result.h>
 #include <skein/net/io_threads.h>
 
 #include "io_channel.h"
@@ -18,11 +19,13 @@ class RemoteSocket;
 
 class WorkerLink {
  public:
-  // Starts the thread. `number` appears in its name.
-  WorkerLink(std::size_t number, std::size_t ring_bytes, Doorbell& main_doorbell);
+  WorkerLink(std::size_t ring_bytes, Doorbell& main_doorbell);
   WorkerLink(const WorkerLink&) = delete;
   WorkerLink& operator=(const WorkerLink&) = delete;
   ~WorkerLink() { stop(); }
+
+  // Starts the thread. `number` appears in its name. After a failure, the link must not be used.
+  [[nodiscard]] Result<void> start(std::size_t number);
 
   [[nodiscard]] IoChannel& channel() { return channel_; }
   [[nodiscard]] std::size_t connections() const { return figures_.connections; }

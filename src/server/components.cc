@@ -200,6 +200,7 @@ void Components::finish_shutdown() {
   seal.finish();
   if (!seal.is_stuck() && !append_only.is_stuck() && !loading.is_loading()) backlog_file.save();
   loaded_files.on_shutdown();
+  append_only.on_shutdown();
   stop_serving();
   if (!config->pidfile.empty()) log.notice("Removing the pid file.");
   log.warning(role.is_sentinel() ? "Sentinel is now ready to exit, bye bye..."

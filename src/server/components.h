@@ -103,6 +103,8 @@ struct Components final : private ClosingListener {
   // Recomputes which commands must be refused or blocked. It runs after a change to the AOF, replication, the
   // cluster, the settings or a pause, and also periodically, because replica lag grows with time.
   void refresh_gates();
+  // Reads the cgroup's memory limit, and applies it if it has changed.
+  void read_container_limit();
 
   Log& log;
   ProcessEvents& events;
@@ -154,7 +156,7 @@ struct Components final : private ClosingListener {
                            log, facts, turn},
                           *replication_owner};
   AppendOnly append_only;
-  Migrations migrations{{loop, config, keyspace, dispatcher, turns, waiting, facts, gates, turn}};
+  Migrations migrations{{loop, config, keyspace, dispatcher, turns, waiting, facts, gates, turn, log}};
   MemoryLimit memory_limit{{loop, config.settings(), keyspace, turn}, *memory_owner};
   LazyFree lazy_free{{keyspace, freeing}};
   ActiveExpiry expiry{{loop, config, keyspace, stats, turn, loading}};

@@ -7,6 +7,7 @@
 #include <skein/base/compat.h>
 #include <skein/base/memory.h>
 #include <skein/disk/leftovers.h>
+#include <skein/net/io_threads.h>
 #include <skein/server/dry_start.h>
 #include <skein/server/process/process.h>
 
@@ -51,6 +52,7 @@ Result<void> Daemon::start() {
   const bool is_sentinel = node_.role.is_sentinel();
   node_.turn.begin();
   node_.tuning.start();
+  node_.read_container_limit();
   Result<void> started = signals_.start();
   if (started) {
     started = node_.certificates.load();
@@ -58,6 +60,8 @@ Result<void> Daemon::start() {
   }
   if (started) started = node_.settings_record.apply_file();
   if (started) started = node_.shared_applier.status();
+  if (started && !is_sentinel && node_.append_only.recover_enabled_state())
+    started = node_.config.set("appendonly", "yes");
   if (started) started = node_.acceptor.listen();
   if (started) started = node_.http.listen();
   if (started && settings.is_on_bus()) started = node_.add_cluster_member();
@@ -75,7 +79,11 @@ Result<void> Daemon::start() {
                      created.error().message());
   const IoThreadPlan& threads = node_.process.io_threads;
   if (const std::string notice = threads.describe(); !notice.empty()) node_.log.notice(notice);
-  if (threads.workers() > 0) node_.turns.start_io_threads(threads.workers(), threads.ring_bytes);
+  if (threads.workers() > 0) {
+    node_.turns.start_io_threads(threads.workers(), threads.ring_bytes);
+    if (const auto& all = node_.turns.io_threads()->start_result(); !all)
+      node_.log.warning("Running with fewer I/O threads than configured: " + all.error().message());
+  }
   node_.cron.start();
   node_.log.notice("Server initialized");
   if (!node_.process.config_file.empty()) remove_unfinished_replacements(node_.process.config_file);

@@ -5,8 +5,11 @@
 #include <functional>
 #include <thread>
 
+#include <skein/base/result.h>
+
 namespace skein {
 
-[[nodiscard]] std::thread start_quiet_thread(std::function<void()> work);
+// Fails if the system refuses another thread, for example at a container's limit of tasks.
+[[nodiscard]] Result<std::thread> start_quiet_thread(std::function<void()> work);
 
 }  // namespace skein

@@ -35,6 +35,8 @@ class Router {
                                                                       const Session& session) = 0;
   // Whether some keys of the slot may be here and others elsewhere.
   [[nodiscard]] virtual bool is_moving(Slot slot) const = 0;
+  // Returns the primary to which the slot is migrating key by key, if there is one.
+  [[nodiscard]] virtual std::optional<NodeId> migration_target(Slot /*slot*/) const { return std::nullopt; }
   // Returns whether this node or its primary owns the slot, and no handover is deciding about it.
   [[nodiscard]] virtual bool has_all_keys_of(Slot /*slot*/) const { return true; }
   // Whether a member is there whose port speaks TLS alone.

@@ -49,6 +49,8 @@ class Config {
   void found_shared(std::shared_ptr<const SharedDocument> document) {
     settings_.shared = std::move(document);
   }
+  // Records the memory limit of the process's cgroup, or 0 for none, and derives the ceiling from it.
+  void found_container_limit(std::uint64_t bytes);
   // A replica has lowered oldest-peer.
   void found_oldest_peer(PeerAge age) { settings_.oldest_peer_found = age; }
 

@@ -224,6 +224,19 @@ struct MemorySettings {
   std::uint64_t active_defrag_max_scan_fields{};
   std::uint64_t active_defrag_ignore_bytes{};
   bool jemalloc_bg_thread{};
+
+  // These are no directives: Config::found_container_limit sets them. Both are 0 without a limit.
+  std::uint64_t container_memory_limit{};
+  std::uint64_t memory_ceiling{};  // The part of the container's limit that the data may use.
+
+  [[nodiscard]] bool has_memory_limit() const { return (maxmemory | memory_ceiling) != 0; }
+  [[nodiscard]] bool is_limited_by_container() const {
+    return memory_ceiling != 0 && (maxmemory == 0 || memory_ceiling < maxmemory);
+  }
+  // Returns the limit at which keys are evicted or writes are refused, or 0 if there is none.
+  [[nodiscard]] std::uint64_t effective_maxmemory() const {
+    return is_limited_by_container() ? memory_ceiling : maxmemory;
+  }
 };
 
 struct EncodingSettings {

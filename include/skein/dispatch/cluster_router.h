@@ -63,6 +63,7 @@ class ClusterRouter final : public Router {
   // For NodeFacts: kSlotCount bytes at one address, 1 where every call is served at once.
   [[nodiscard]] const std::uint8_t* served_slots() const { return served_.data(); }
   [[nodiscard]] bool is_moving(Slot slot) const override;
+  [[nodiscard]] std::optional<NodeId> migration_target(Slot slot) const override;
   [[nodiscard]] bool has_all_keys_of(Slot slot) const override;
   [[nodiscard]] bool is_tls_only(std::string_view host, std::uint64_t port) const override;
 

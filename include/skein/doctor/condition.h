@@ -65,16 +65,12 @@ struct NodeCondition {
   // Set while commands are refused with an OOM error.
   struct MemoryShortage {
     std::uint64_t used = 0;
-    std::uint64_t limit = 0;  // The value of maxmemory.
-    std::string policy;       // The value of maxmemory-policy.
+    std::uint64_t limit = 0;            // The effective maxmemory.
+    std::string policy;                 // The value of maxmemory-policy.
+    std::uint64_t container_limit = 0;  // The cgroup's limit, or 0 if there is none.
+    bool is_limited_by_container = false;
   };
   std::optional<MemoryShortage> memory_shortage;
-
-  struct ContainerMemory {
-    std::uint64_t limit = 0;  // The cgroup's limit, or 0 if there is none.
-    std::uint64_t maxmemory = 0;
-  };
-  ContainerMemory container_memory;
 
   // Set while activedefrag is off although it would free a lot of memory.
   struct Fragmentation {

@@ -37,7 +37,7 @@ FINDING(kLoginRejected, kWarning, "A replica cannot log in to its primary",
         "fails.",
         kNone, kUnsynced | kOutage, kNode, kAnnounced)
 FINDING(kMemoryFull, kCritical, "Memory is full",
-        "The server has reached `maxmemory` and cannot evict any key.",
+        "The server has reached `maxmemory`, or nearly its container's memory limit, and cannot evict any key.",
         kNone, kNone, kNode, kAnnounced)
 FINDING(kWouldNotStart, kWarning, "The configuration would not start the server",
         "The configuration files have changed since the start, and would not start the server now.",
@@ -310,8 +310,6 @@ FINDING(kRestoreOverridden, kWarning, "A restored file is not being served",
         "The data of a [placed file](kept-copies.md#placed-files) has been replaced. The finding lasts until "
         "you move the kept file away. If you want that data and slots have moved since the backup, [restore "
         "the files of all shards](../guide/backup.md#restore) into an empty cluster.")
-FINDING(kContainerMemory, kWarning, "maxmemory does not fit in the container",
-        "`maxmemory` is at or above the memory limit of the server's cgroup.")
 FINDING(kOtherHostsRefused, kWarning, "Protected mode refuses remote clients",
         "The server has rejected remote clients, because `protected-mode` is on and no password is set.")
 FINDING(kNodeWithoutPassword, kWarning, "Some nodes need no password",

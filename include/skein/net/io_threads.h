@@ -8,6 +8,7 @@
 #include <memory>
 #include <vector>
 
+#include <skein/base/result.h>
 #include <skein/base/time.h>
 #include <skein/net/client_net.h>
 
@@ -39,6 +40,10 @@ class IoThreads final : private ClientNet::Relay {
   IoThreads& operator=(const IoThreads&) = delete;
   ~IoThreads();
 
+  // Returns the error if not all workers could be started. The others, or the main thread, then do their
+  // work.
+  [[nodiscard]] const Result<void>& start_result() const { return start_result_; }
+
   // Moves the connection's socket to the I/O thread with the fewest connections. If the connection or that
   // thread is busy sending, nothing happens, and the caller may try again later. ClientConnection::recall
   // moves the socket back to the main thread.
@@ -65,6 +70,7 @@ class IoThreads final : private ClientNet::Relay {
   std::unique_ptr<Doorbell> doorbell_;
   std::unique_ptr<DoorbellWatch> watch_;
   std::vector<std::unique_ptr<WorkerLink>> links_;
+  Result<void> start_result_;
   bool is_shutting_down_ = false;
 };
 

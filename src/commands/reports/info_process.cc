@@ -163,6 +163,7 @@ void write_memory_section(const InfoSource& from, InfoText& to) {
   write_usage(from, to);
   write_scripts(from, to);
   to.bytes("maxmemory", config->maxmemory, gauge("redis_memory_max_bytes"));
+  to.field("maxmemory_effective", config->effective_maxmemory(), gauge("skein_maxmemory_effective_bytes"));
   to.field("maxmemory_policy", config.text("maxmemory-policy").value_or(""));
   to.decimals("allocator_frag_ratio", ratio(facts.allocator_active, facts.allocator_allocated), 2,
               gauge("redis_allocator_frag_ratio"));

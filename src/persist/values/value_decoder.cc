@@ -50,7 +50,13 @@ void ParallelDecoder::begin(std::vector<KeyRecord>& records) {
   next_.store(0, std::memory_order_relaxed);
   uses_helper_ = can_use_helper_ && records.size() >= kMinParallelBatch;
   if (!uses_helper_) return;
-  if (!helper_.joinable()) helper_ = start_quiet_thread([this] { run_helper(); });
+  if (!helper_.joinable()) {
+    auto started = start_quiet_thread([this] { run_helper(); });
+    // Without a helper, finish() decodes all records.
+    uses_helper_ = can_use_helper_ = started.has_value();
+    if (!started) return;
+    helper_ = std::move(*started);
+  }
   state_.store(kOffered);
   state_.notify_one();
 }

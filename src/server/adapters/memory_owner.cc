@@ -39,6 +39,11 @@ class MemoryAdapter final : public Adapter<MemoryLimit::Owner> {
 
   void on_refusal_changed() override {
     node_->gates.set(GateCause::kMemoryShort, node_->memory_limit.refuses());
+    if (!node_->memory_limit.refuses() || !node_->config->is_limited_by_container()) return;
+    node_->log.rate_limited(
+        "the container's memory limit", LogLevel::kWarning,
+        "The container's memory limit is nearly reached, so commands that need memory are "
+        "refused (OOM). Raise that limit, delete keys, or set a maxmemory-policy that evicts");
   }
 };
 

@@ -47,7 +47,7 @@ class NodeActions final : public Adapter<ProcessActions> {
   SuccessorReport successor_report() override {
     const Settings& settings = node_->config.settings();
     const std::size_t allocated = allocated_bytes();
-    return {.maxmemory = settings.maxmemory,
+    return {.maxmemory = settings.effective_maxmemory(),
             .used_memory = allocated - std::min(allocated, node_->memory_limit.uncounted()),
             .can_write = node_->restart_check.can_write() && !node_->gates.shuts(gate::kDisk),
             // In a cluster or group, the heartbeats say that.
@@ -76,8 +76,8 @@ class NodeActions final : public Adapter<ProcessActions> {
   void log_notice(std::string_view line) override { node_->log.notice(line); }
   void log_warning(std::string_view line) override { node_->log.warning(line); }
   void log_of_script(int level, std::string_view line) override {
-    constexpr void (Log::*kByLevel[])(std::string_view) = {&Log::debug, &Log::verbose, &Log::notice,
-                                                           &Log::warning};
+    constexpr void (Log::* kByLevel[])(std::string_view) = {&Log::debug, &Log::verbose, &Log::notice,
+                                                            &Log::warning};
     (node_->log.*kByLevel[level])(line);
   }
   void log_outsider(std::string_view cause, std::string_view line) override {

@@ -20,6 +20,7 @@ void Components::add_periodic_tasks() {
   cron.add(kDuringScript, [this](MonoTime now) { append_only.flush_if_due(now); });
   cron.add(kDuringScript, [this](MonoTime now) { turns.check_limits(now); });
 
+  cron.add(kEverySecond, [this](MonoTime) { read_container_limit(); });
   cron.add(kEverySecond, [this](MonoTime) { tick_clock.refine(); });
   // Recompute the slow log and latency thresholds, because they are stored in CPU ticks and the previous task
   // has recalibrated the tick rate.
@@ -39,6 +40,7 @@ void Components::add_periodic_tasks() {
 
   cron.add(kEveryTick, [this](MonoTime now) { network_report.sample(stats.total_calls(), now); });
   cron.add(kEveryTick, [this](MonoTime) { keyspace_report.sample(); });
+  cron.add(kEveryTick, [this](MonoTime) { turns.outputs().update_default_limit(); });
   cron.add(kEveryTick, [this](MonoTime now) { turns.check_limits(now); });
   cron.add(kEveryTick, [this](MonoTime) { tracking.trim_table(); });
   cron.add(kEveryTick, [this](MonoTime) { waiting.keys().wake_polled(); });

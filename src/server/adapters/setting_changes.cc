@@ -1,4 +1,11 @@
 // Passes changed settings on to the components that keep a copy of them or derive state from them.
+#include <cerrno>
+
+#include <fmt/format.h>
+
+#include <skein/server/process/cgroup.h>
+#include <skein/server/replication/primary_calls.h>
+
 #include "components.h"
 
 namespace skein {
@@ -53,6 +60,27 @@ void Components::apply_limits() {
   context.rules.removal = {.expired = settings.lazyfree_lazy_expire ? "UNLINK" : "DEL",
                            .evicted = settings.lazyfree_lazy_eviction ? "UNLINK" : "DEL"};
   apply_value_rules(settings, context.rules.values);
+}
+
+// The cron repeats this, because a running container can be resized.
+void Components::read_container_limit() {
+  errno = 0;
+  const std::uint64_t limit = cgroup_memory_limit().value_or(0);
+  // A lack of file descriptors must not lift the limit.
+  if (errno == EMFILE || errno == ENFILE || limit == config->container_memory_limit) return;
+  const bool could_diverge = may_diverge(config.settings());
+  config.found_container_limit(limit);
+  turns.outputs().update_default_limit();
+  // The next event loop iteration enforces a new limit.
+  if (!config->has_memory_limit()) memory_limit.apply_settings(false);
+  if (!could_diverge && may_diverge(config.settings()) && role.is_replica()) {
+    replication.apply_settings();
+    if (role.is_on_bus()) role.cluster().tell_data();
+  }
+  if (config->is_limited_by_container() && !role.is_sentinel()) {
+    log.notice(fmt::format("The container's memory limit is {} MiB, so the effective maxmemory is {} MiB",
+                           limit >> 20, config->effective_maxmemory() >> 20));
+  }
 }
 
 void Components::on_settings_applied(const SettingsChange& change) {

@@ -272,6 +272,14 @@ Result<void> AofLoader::cut(const File& file, std::uint64_t whole) const {
                     file.path, whole, file.size, why));
   };
   if (!is_last()) return refuse(", and other files follow it");
+  // A crash cannot shorten a file that was closed, so this is probably an incomplete copy. A node that can
+  // get the missing writes from a peer starts nevertheless.
+  if (comparison_.is_short && !parts_.settings.is_on_bus() && parts_.settings.replicaof.host.empty()) {
+    return refuse(fmt::format(
+        ". The file is shorter than at shutdown, so writes are missing. Restore the whole file, or run "
+        "'skein-check-aof --fix {}' to accept the loss",
+        manifest_));
+  }
   if (!parts_.settings.aof_load_truncated) {
     return refuse(fmt::format(
         ". To truncate it at that offset, set 'aof-load-truncated yes' or run 'skein-check-aof --fix {}'",

@@ -86,8 +86,8 @@ StartupFiles AofLock::describe(const Manifest& manifest) const {
 
 void AofLock::mark_outdated(const Manifest& manifest, bool is_in_dump) {
   record_ = {.dump = snapshots_.dumps().last(),
-             .replaced =
-                 LockRecord::Replaced{.files = dir_->fingerprint(manifest), .is_in_dump = is_in_dump}};
+             .replaced = LockRecord::Replaced{.files = dir_->fingerprint(manifest), .is_in_dump = is_in_dump},
+             .stays_on = record_.stays_on};
   write(true);
 }
 
@@ -102,6 +102,10 @@ void AofLock::mark_continued(const LockRecord::Continued& marker) {
   record_rdb();
   record_.continued = marker;
   write(marker.is_later);
+}
+
+void AofLock::set_stays_on(bool stays_on) {
+  if (std::exchange(record_.stays_on, stays_on) != stays_on) write(true);
 }
 
 bool AofLock::keep(const Manifest& manifest) {

@@ -44,6 +44,8 @@ class AofLock {
   void clear_outdated();
   // Sets the marker for an RDB file that continues the AOF, and fsyncs it if the AOF is outdated.
   void mark_continued(const LockRecord::Continued& marker);
+  // Sets or clears LockRecord::stays_on, and fsyncs a change.
+  void set_stays_on(bool stays_on);
 
   // Keeps a backup of the AOF files in `manifest` under other names, unless such a backup already exists.
   void preserve_once(const append_only::Manifest& manifest, CopyKind kind = CopyKind::kLastCopy);

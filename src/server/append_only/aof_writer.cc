@@ -268,6 +268,8 @@ bool AofWriter::is_stuck() const {
 
 void AofWriter::finish_job(AofJob& job) {
   const UnixMillis now = parts_.keyspace.context().now;
+  // Record the replies that a slow fsync has let through, so that a write error does not hold their clients.
+  if (slow_sync_.is_on() && !holds_replies_) acks_.acknowledge(end_of_stream());
   if (!is_busy()) slow_sync_.on_end();
   update_gate();
   if (!job.written) return fail(job.written.error());
@@ -301,7 +303,8 @@ void AofWriter::fail(const Error& error) {
   if (is_new) last_write_ = end_of_stream();
   acks_.acknowledge(committed_);
   acks_.on_error(abandoned_ ? std::max(synced_, begins_at_) : written_);
-  if (acks_unwritten()) acks_.acknowledge(last_visible());
+  // Before the first base file exists, no reply has waited for the AOF.
+  if (acks_unwritten() || (is_new && waits_for_base_ && !is_always())) acks_.acknowledge(last_visible());
   if (is_new) {
     parts_.logger.warning(fmt::format(
         "Error writing to the AOF file: {}. Writes are refused until it can be written. {} To recover, "

@@ -8,7 +8,7 @@
 //   Writes that arrive meanwhile form the next group. A reply that shows a change waits for its fsync.
 //
 // The main thread therefore does not wait for the disk. A write is acknowledged only after it has reached the
-// kernel, except during a slow fsync or on a full disk (unwritten_acks.h).
+// kernel, except during a slow fsync (unwritten_acks.h).
 #pragma once
 
 #include <functional>

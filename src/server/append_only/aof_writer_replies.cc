@@ -12,10 +12,11 @@ bool AofWriter::ignores_errors() const {
   return owner_.follows_primary() && parts_.settings.replica_ignore_disk_write_errors;
 }
 
-// Returns whether clients get the replies to executed writes that a disk error has kept out of the AOF. They
-// do with `everysec` and `no`, so that they do not hang. Little data is at risk, because a primary refuses
-// further writes. They also do on a replica that ignores disk errors, because its primary has the data.
-bool AofWriter::acks_unwritten() const { return !is_always() || ignores_errors(); }
+// Returns whether clients may rely on writes that a disk error has kept out of the AOF. That is so only on a
+// replica, whose primary has the data, and with `always` only if the replica ignores disk errors.
+bool AofWriter::acks_unwritten() const {
+  return ignores_errors() || (owner_.follows_primary() && !is_always());
+}
 
 // During a write error, returns the offset up to which clients may have seen the stream's writes.
 ReplOffset AofWriter::last_visible() const {
@@ -30,17 +31,18 @@ std::uint64_t AofWriter::unwritten_acked() const {
 }
 
 std::string AofWriter::describe_wait() const {
+  std::string text;
   if (!acks_unwritten()) {
-    return fmt::format(
-        "Waiting clients are disconnected without a reply after {} seconds. Their writes may not be durable.",
+    text = fmt::format(
+        "Waiting clients are disconnected without a reply after {} seconds. Their writes may not be durable. ",
         UnwrittenAcks::kLongestWait.count());
   }
   const std::uint64_t bytes = unwritten_acked();
-  if (bytes == 0) return "The AOF contains all acknowledged writes.";
+  if (bytes == 0) return text + "The AOF contains all acknowledged writes.";
   return fmt::format(
-      "{} bytes of acknowledged writes are not in the AOF. They will be written "
+      "{}{} bytes of acknowledged writes are not in the AOF. They will be written "
       "when the disk recovers, and are lost if the process is killed first.",
-      bytes);
+      text, bytes);
 }
 
 // Limits how long clients wait for a full or unresponsive disk. On a replica, an unresponsive disk counts as
@@ -52,7 +54,7 @@ void AofWriter::check_timeouts(MonoTime now) {
   const bool answers = !is_stuck(write_) && !is_stuck(sync_);
   if (!answers && (!owner_.follows_primary() || waiting() > kMaxBuffered))
     fail(timeout_error(AofJob::kTimeout));
-  if (is_always() && (!answers || !error_.empty()))
+  if (!error_.empty() || (is_always() && !answers))
     parts_.turns.drop_uncommitted(now - UnwrittenAcks::kLongestWait);
 }
 
@@ -80,8 +82,8 @@ CommitProgress AofWriter::progress() const {
 // with ReplyGate only while replies must wait, so that requests have no overhead at other times.
 void AofWriter::update_gate() {
   const bool always = is_on() && is_always();
-  const bool waits_for_job = error_.empty() && write_ != nullptr && !slow_sync_.allows_early_ack(waiting());
-  holds_replies_ = is_on() && (waits_for_base_ ? always && !error_.empty() : always || waits_for_job);
+  const bool waits_for_job = write_ != nullptr && !slow_sync_.allows_early_ack(waiting());
+  holds_replies_ = is_on() && (!error_.empty() || (!waits_for_base_ && (always || waits_for_job)));
   parts_.turns.gate().set_source(Commit::kDurable, holds_replies_ ? this : nullptr);
   // With `always`, track the keys whose changes are not yet fsynced, so that replies that show them wait too.
   // Expirations are left out, because an expired key is gone after a restart even if the AOF lacks its
@@ -91,7 +93,7 @@ void AofWriter::update_gate() {
 }
 
 bool AofWriter::refuses_dirty_reads() const {
-  return is_on() && !error_.empty() && !acks_unwritten() &&
+  return is_on() && is_always() && !error_.empty() && !acks_unwritten() &&
          !parts_.turns.gate().keys(Commit::kDurable).empty();
 }
 

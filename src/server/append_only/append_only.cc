@@ -59,6 +59,7 @@ AppendOnly::AppendOnly(Parts parts, std::function<void()> changed)
     : state_(std::make_unique<State>(parts, std::move(changed))) {}
 AppendOnly::~AppendOnly() = default;
 
+bool AppendOnly::recover_enabled_state() { return state_->startup.recover_enabled_state(); }
 void AppendOnly::load(bool has_rdb, std::function<void(Loaded)> done) {
   state_->startup.load(has_rdb, std::move(done));
 }
@@ -74,6 +75,11 @@ Result<void> AppendOnly::finish(bool allow_loss) {
   return closed;
 }
 
+// The marker stays if the AOF is still being loaded, because the RDB file has not been saved in that case.
+void AppendOnly::on_shutdown() {
+  if (state_->is_on() && !is_stuck()) state_->files.lock().set_stays_on(false);
+}
+
 Result<void> AppendOnly::apply_settings() {
   const Settings& settings = state_->parts.config.settings();
   AofFiles& files = state_->files;
@@ -83,6 +89,11 @@ Result<void> AppendOnly::apply_settings() {
   // Enabling it now would schedule an initial rewrite, and send writes to an incremental file that no
   // manifest lists.
   if (!state_->is_on() && (state_->parts.facts.gates & gate::kLoading) != 0) return {};
+  if (settings.appendonly && !state_->is_on()) {
+    files.set_enabled_at_runtime();
+    // After a crash, an RDB file that an operator has placed must be recognized, because it takes precedence.
+    if (!settings.dbfilename.empty()) DumpOrigins::start_record(state_->parts.snapshots.path());
+  }
   const AofDirectory wanted(settings);
   const bool moves = files.has_directory() && state_->is_on() && wanted.path() != files.folder().path();
   if (moves) {

@@ -28,6 +28,7 @@ std::string LockRecord::text() const {
     words += fmt::format(" continued {} {} {} {}", continued->files, continued->rdb.size,
                          continued->rdb.changed, continued->is_later ? 1 : 0);
   }
+  if (stays_on) words += " stays-on";  // Earlier releases ignore trailing words.
   return fmt::format("{:<{}}\n", words + " sum " + sum_of(words), kSize - 1);
 }
 
@@ -56,6 +57,7 @@ std::optional<LockRecord> LockRecord::parse(std::string_view text) {
     if (!files || !rdb_size || !rdb_changed) return std::nullopt;
     note.continued = Continued{*files, {*rdb_size, *rdb_changed}, (*words)[at + 4] == "1"};
   }
+  note.stays_on = words->back() == "stays-on";
   return note;
 }
 

@@ -31,6 +31,8 @@ struct LockRecord {
     friend bool operator==(const Continued&, const Continued&) = default;
   };
   std::optional<Continued> continued{};
+  // The AOF was turned on while the server ran, and the server has neither turned it off nor stopped cleanly.
+  bool stays_on = false;
 
   [[nodiscard]] std::string text() const;
   // Returns nullopt if the text is not a record or its checksum does not match.

@@ -1,9 +1,7 @@
 // Counts the bytes that were acknowledged to clients but are not in the AOF. Killing the process loses them.
-// After a write error, the amount depends on `appendfsync`:
-// - With `everysec` and `no`, replies are sent immediately and new writes are refused. The amount is limited
-//   to the writes of one event loop iteration, plus those buffered during a slow fsync (slow_fsync.h).
-// - With `always`, replies are held, and their clients are disconnected after kLongestWait without learning
-//   the outcome. Only writes that were acknowledged under an earlier policy can be missing.
+// After a write error, replies are held under every policy, and their clients are disconnected after
+// kLongestWait without learning the outcome. An acknowledged write can therefore be missing only if it was
+// buffered during a slow fsync (slow_fsync.h), if its fsync failed, or if this node is a replica.
 #pragma once
 
 #include <algorithm>
@@ -17,8 +15,8 @@ namespace skein {
 
 class UnwrittenAcks {
  public:
-  // How long a reply waits for a failing disk under `appendfsync always`. This is longer than a busy but
-  // healthy disk needs, and shorter than most client timeouts.
+  // How long a reply waits for a failing disk. This is longer than a busy but healthy disk needs, and shorter
+  // than most client timeouts.
   static constexpr seconds kLongestWait{5};
 
   // Records that replies have been sent for the writes up to offset `end`.

@@ -207,7 +207,7 @@ void Batches::finish_batch(bool may_have_written) {
   for (const RequestBatch::Item& item : batch_) {
     Client& client = Client::of(*item.session);
     if (may_have_written) ReplyGate::note_batched_write(client, item.request.command);
-    if (parts_.settings.maxmemory != 0) [[unlikely]]
+    if (parts_.settings.has_memory_limit()) [[unlikely]]
       parts_.clients.count_unsent(client);
     parts_.clients.count_queued(client);
     if (client.batch.parsed == 0) continue;  // An earlier item has consumed this client's input.

@@ -31,7 +31,7 @@ std::size_t growth_between_checks(std::size_t limit) {
 std::size_t client_memory_limit(const Settings& settings) {
   const std::int64_t limit = settings.maxmemory_clients;
   if (limit >= 0) return static_cast<std::size_t>(limit);
-  return settings.maxmemory / 100 * static_cast<std::size_t>(-limit);
+  return settings.effective_maxmemory() / 100 * static_cast<std::size_t>(-limit);
 }
 
 void ClientMemory::set_limit(std::size_t bytes) {

@@ -1,8 +1,11 @@
 #include <skein/server/clients/client_outputs.h>
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
+
+#include <skein/base/memory.h>
 
 namespace skein {
 
@@ -77,15 +80,28 @@ OutputRoom ClientOutputs::room_of(const Session& session) const {
   return output_room(!session.is_untrusted(), limit_of(session), kThrottleAbove);
 }
 
-const OutputLimit& ClientOutputs::limit_of(const Session& session) const {
-  return settings_
-      .client_output_buffer_limit[session.subscriptions != nullptr || session.is_monitor ? kPubsubClients
-                                                                                         : kNormalClients];
+OutputLimit ClientOutputs::limit_of(const Session& session) const {
+  const bool is_normal = session.subscriptions == nullptr && !session.is_monitor;
+  OutputLimit limit = settings_.client_output_buffer_limit[is_normal ? kNormalClients : kPubsubClients];
+  if (has_default_limit(session)) limit.hard = default_limit_;
+  return limit;
+}
+
+bool ClientOutputs::has_default_limit(const Session& session) const {
+  return default_limit_ != 0 && session.subscriptions == nullptr && !session.is_monitor &&
+         settings_.client_output_buffer_limit[kNormalClients].hard == 0;
+}
+
+void ClientOutputs::update_default_limit() {
+  constexpr std::uint64_t kMinLimit = std::uint64_t{16} << 20;
+  const std::uint64_t container = settings_.container_memory_limit;
+  const std::uint64_t unused = container - std::min<std::uint64_t>(container, allocated_bytes());
+  default_limit_ = container == 0 ? 0 : std::max(unused / 2, kMinLimit);
 }
 
 // Of what its socket has left over.
 bool ClientOutputs::is_over_limit(Session& session) const {
-  const OutputLimit& limit = limit_of(session);
+  const OutputLimit limit = limit_of(session);
   const std::size_t owed = session.output().size() + Client::of(session).connection.backlog();
   const std::size_t left_over = room_of(session).left_over;
   if (left_over != 0 && owed > left_over) return true;
@@ -108,9 +124,16 @@ void ClientOutputs::cut(Client& client) {
          fmt::format("Out of memory while buffering replies. Disconnecting the client: {}",
                      Clients::describe(client.session)));
   } else {
-    log_("output buffer limits", LogLevel::kWarning,
-         fmt::format("Client {} scheduled to be closed ASAP for overcoming of output buffer limits.",
-                     Clients::describe(client.session)));
+    std::string line =
+        fmt::format("Client {} scheduled to be closed ASAP for overcoming of output buffer limits.",
+                    Clients::describe(client.session));
+    if (has_default_limit(client.session) && !client.session.is_untrusted()) {
+      line += fmt::format(
+          " The container's free memory allows {} MiB of replies per client. Raise its memory limit, or set a "
+          "hard client-output-buffer-limit for normal clients.",
+          default_limit_ >> 20);
+    }
+    log_("output buffer limits", LogLevel::kWarning, line);
   }
   clients_.close(client, false);
 }

@@ -139,7 +139,7 @@ void ClientTurns::flush_pushes() {
     auto delayed = pushed_.begin() + Clients::kPerIteration;
     if (std::exchange(has_new_pushes_, false)) {
       delayed = std::stable_partition(delayed, pushed_.end(), std::not_fn(may_delay_pushes));
-      if (parts_.settings.maxmemory != 0) count_pushes();
+      if (parts_.settings.has_memory_limit()) count_pushes();
     }
     count = static_cast<std::size_t>(delayed - pushed_.begin());
   }

@@ -51,7 +51,7 @@ MemoryLimit::MemoryLimit(Parts parts, Owner& owner)
     : parts_(parts), owner_(owner), without_keys_(allocated_bytes()) {}
 
 bool MemoryLimit::fits(std::size_t bytes) const {
-  const std::size_t limit = parts_.settings.maxmemory;
+  const std::size_t limit = parts_.settings.effective_maxmemory();
   if (limit == 0) return true;
   const std::size_t taken = this->used();
   const std::size_t used = taken - std::min(taken, owner_.uncounted());
@@ -66,7 +66,8 @@ bool MemoryLimit::fits(std::size_t bytes) const {
 
 MemoryVerdict MemoryLimit::make_room() {
   if (parts_.turn.is_held()) return verdict_;
-  if (allocated_bytes() <= parts_.settings.maxmemory || !owner_.may_evict()) return MemoryVerdict::kWithin;
+  if (allocated_bytes() <= parts_.settings.effective_maxmemory() || !owner_.may_evict())
+    return MemoryVerdict::kWithin;
   if (used() <= enough()) return MemoryVerdict::kWithin;
   // Room is coming without anybody losing a key.
   if (owner_.frees_pending()) return MemoryVerdict::kEvicting;
@@ -74,7 +75,7 @@ MemoryVerdict MemoryLimit::make_room() {
 }
 
 std::size_t MemoryLimit::enough() const {
-  const std::uint64_t limit = parts_.settings.maxmemory;
+  const std::uint64_t limit = parts_.settings.effective_maxmemory();
   return limit + std::min<std::uint64_t>(owner_.uncounted(), UINT64_MAX - limit);
 }
 
@@ -131,7 +132,7 @@ void MemoryLimit::set(MemoryVerdict verdict) {
 }
 
 void MemoryLimit::apply_settings(bool in_transaction) {
-  if (parts_.settings.maxmemory == 0) {
+  if (!parts_.settings.has_memory_limit()) {
     set(MemoryVerdict::kWithin);
   } else if (in_transaction) {
     continue_later();  // nothing goes between its calls

@@ -55,7 +55,7 @@ class MemoryLimit {
 
   // Before commands run. With no limit set it costs nothing.
   void hold() {
-    if (parts_.settings.maxmemory != 0) [[unlikely]]
+    if (parts_.settings.has_memory_limit()) [[unlikely]]
       set(make_room());
   }
   // The settings have changed.
@@ -67,9 +67,9 @@ class MemoryLimit {
   [[nodiscard]] bool fits(std::size_t bytes) const;
   // Returns whether this many more bytes would be within the limit without any eviction.
   [[nodiscard]] bool has_free(std::size_t bytes) const {
-    return parts_.settings.maxmemory == 0 || used() + bytes <= enough();
+    return !parts_.settings.has_memory_limit() || used() + bytes <= enough();
   }
-  // Returns how many more bytes fit without any eviction. Requires that maxmemory is set.
+  // Returns how many more bytes fit without any eviction. Requires that there is a limit.
   [[nodiscard]] std::size_t free_bytes() const {
     const std::size_t limit = enough();
     return limit - std::min(limit, used());

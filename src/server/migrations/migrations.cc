@@ -12,6 +12,7 @@
 #include <skein/config/config.h>
 #include <skein/net/resp_client.h>
 #include <skein/server/clients/gates/gate_mask.h>
+#include <skein/server/log/log.h>
 
 #include "migration_exchange.h"
 
@@ -38,6 +39,11 @@ constexpr std::size_t kMostKept = 64;
 constexpr milliseconds kTimeoutWithoutClient{10'000};
 // How often a flight that may not land yet looks again.
 constexpr milliseconds kLandingRetry{10};
+// After a timeout in a migrating slot, the keys stay blocked while the target is silent for this long, or for
+// two node timeouts if that is longer. A failover has normally replaced the target by then.
+constexpr milliseconds kMinOverdueWait{30'000};
+// How often an overdue batch checks that its target is still the slot's.
+constexpr milliseconds kOverdueCheck{100};
 
 std::string io_error(Step step) {
   switch (step) {
@@ -91,6 +97,8 @@ struct Migrations::Flight final : RespClient::Owner {
   bool may_retry = true;
   MonoTime heard{};  // the last sign of life of the target
   std::string error;
+  // Set once MIGRATE has been answered with a timeout, although that node may still store the keys.
+  std::optional<NodeId> overdue_at;
 };
 
 Migrations::Migrations(Parts parts) : parts_(parts), timer_(parts.loop) {
@@ -232,6 +240,7 @@ void Migrations::remove_arrived(Flight& flight) {
 }
 
 void Migrations::answer(Flight& flight, std::string_view error) {
+  if (flight.overdue_at) return;
   std::unique_ptr<SuspendedCall> call;
   if (flight.session != nullptr) {
     call = flight.session->answer_suspended([error](ReplyWriter& reply) {
@@ -356,17 +365,59 @@ void Migrations::on_timer() {
       } else {
         land(flight);
       }
+    } else if (flight.overdue_at && flight.overdue_at != target_of_slot(flight)) {
+      cancel(id, "the slot has another target");
     } else if (now < give_up_at(flight)) {
-      arm_timer(give_up_at(flight));
+      arm_timer(flight.overdue_at ? now + kOverdueCheck : give_up_at(flight));
     } else {
-      const Step step = !flight.link->is_up()        ? Step::kFinding
-                        : flight.link->unsent() != 0 ? Step::kWriting
-                                                     : Step::kReading;
-      const bool refused = flight.exchange && !flight.exchange->refusal().empty();
-      flight.link->close();
-      touch_down(flight, refused ? outcome_of(*flight.exchange) : io_error(step));
+      on_timeout(flight, now);
     }
   }
+}
+
+// In cluster mode, all keys of one MIGRATE are in the same slot.
+std::optional<NodeId> Migrations::target_of_slot(const Flight& flight) const {
+  const Router* const router = parts_.facts.router;
+  return router != nullptr ? router->migration_target(flight.what.keys.front().slot) : std::nullopt;
+}
+
+// A target that is merely slow still stores the keys. In a migrating slot, a client that deleted such a key
+// here would then be redirected to its old value. The keys therefore stay blocked until the outcome is known.
+void Migrations::on_timeout(Flight& flight, MonoTime now) {
+  const Step step = !flight.link->is_up()        ? Step::kFinding
+                    : flight.link->unsent() != 0 ? Step::kWriting
+                                                 : Step::kReading;
+  const bool refused = flight.exchange && !flight.exchange->refusal().empty();
+  std::string error = refused ? outcome_of(*flight.exchange) : io_error(step);
+  const auto target = target_of_slot(flight);
+  if (flight.overdue_at) {
+    parts_.log.rate_limited(
+        "abandoned MIGRATE commands", LogLevel::kWarning,
+        fmt::format(
+            "Stopped waiting for the reply of {}:{} to MIGRATE. The keys are served here again, but the "
+            "target may have copies. Repeat MIGRATE with REPLACE when it is back",
+            flight.what.host, flight.what.port));
+  }
+  if (flight.overdue_at || !target || !flight.exchange || flight.what.copies) {
+    flight.link->close();
+    return touch_down(flight, std::move(error));
+  }
+  parts_.turn.begin();
+  if (writers_wait()) return arm_timer(now + kLandingRetry);
+  answer(flight, error);
+  flight.session = nullptr;
+  flight.overdue_at = target;
+  flight.may_retry = false;
+  flight.heard = now;
+  flight.what.timeout = std::max<milliseconds>(kMinOverdueWait, 2 * parts_.config->cluster_node_timeout);
+  arm_timer(now + kOverdueCheck);
+  parts_.log.rate_limited(
+      "MIGRATE timeouts", LogLevel::kWarning,
+      fmt::format(
+          "MIGRATE to {}:{} timed out. Scripts and commands on its keys wait for the target's reply, for "
+          "up to {} seconds. Check the target, or fail it over",
+          flight.what.host, flight.what.port, flight.what.timeout.count() / 1000));
+  parts_.turn.end();
 }
 
 // In a transaction nothing may happen in between, so everybody waits: for no longer than the others in the

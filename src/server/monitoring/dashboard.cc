@@ -131,7 +131,7 @@ std::string Dashboard::own_summary() const {
   for (int i = 0; i < parts_.keyspace.count(); ++i) keys += parts_.keyspace.db(i).count_visible().keys;
   DashboardJson summary{{"readiness", readiness_name(parts_.status.readiness())},
                         {"memory", facts.used_memory},
-                        {"maxmemory", services.config->maxmemory},
+                        {"maxmemory", services.config->effective_maxmemory()},
                         {"keys", keys},
                         {"requests", std::llround(parts_.history.requests_per_second())},
                         {"request_history", DashboardJson::array()},

@@ -10,8 +10,12 @@
 
 namespace skein {
 
-JobThread::JobThread(asio::io_context& loop) : loop_(loop) {
-  thread_ = start_quiet_thread([this] { run(); });
+JobThread::JobThread(asio::io_context& loop) : loop_(loop) { (void)start(); }
+
+bool JobThread::start() {
+  if (thread_.joinable()) return true;
+  if (auto started = start_quiet_thread([this] { run(); })) thread_ = std::move(*started);
+  return thread_.joinable();
 }
 
 JobThread::~JobThread() {
@@ -20,10 +24,15 @@ JobThread::~JobThread() {
     ending_ = true;
   }
   wake_.notify_one();
-  thread_.join();
+  if (thread_.joinable()) thread_.join();
 }
 
 void JobThread::submit(Job work, Job done) {
+  if (!start()) {
+    std::exchange(work, {})();
+    if (done) asio::post(loop_, std::move(done));
+    return;
+  }
   {
     const std::lock_guard hold(mutex_);
     tasks_.push_back({std::move(work), std::move(done)});

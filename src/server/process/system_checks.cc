@@ -95,11 +95,10 @@ std::vector<std::string> maxmemory_warnings(const SystemFacts& facts, const Sett
     warnings.push_back(
         fmt::format("maxmemory is less than 1MB ({} bytes): was a unit forgotten?", settings.maxmemory));
   }
-  if (const auto limit = facts.container_memory_limit; limit && settings.maxmemory >= *limit) {
-    warnings.push_back(fmt::format(
-        "maxmemory ({} MiB) is not below the container's memory limit ({} MiB), so the kernel may kill the server before maxmemory takes effect. Lower maxmemory or raise the limit.",
-        settings.maxmemory >> 20, *limit >> 20));
-  } else if (facts.physical_memory && settings.maxmemory > *facts.physical_memory) {
+  // The server keeps within its container's limit by itself.
+  const std::uint64_t usable =
+      std::min(settings.maxmemory, facts.container_memory_limit.value_or(UINT64_MAX));
+  if (facts.physical_memory && usable > *facts.physical_memory) {
     warnings.push_back(fmt::format(
         "maxmemory ({} MiB) is above this host's RAM ({} MiB), so the kernel may kill the server before maxmemory takes effect. Lower maxmemory.",
         settings.maxmemory >> 20, *facts.physical_memory >> 20));

@@ -4,7 +4,6 @@
 #include <fstream>
 
 #include <skein/config/config.h>
-#include <skein/server/process/cgroup.h>
 #include <skein/server/restore_marker.h>
 
 #include "kept_copies/discarded_data.h"
@@ -29,16 +28,6 @@ std::uint64_t resident_bytes() {
 
 }  // namespace
 
-// Returns the cgroup's memory limit, or 0. It is cached only briefly, because a running container can be
-// resized.
-std::uint64_t KeyspaceReport::container_limit() const {
-  if (const MonoTime now = read_boot_clock(); now >= container_limit_expires_) {
-    container_limit_expires_ = now + seconds{2};
-    container_limit_ = cgroup_memory_limit().value_or(0);
-  }
-  return container_limit_;
-}
-
 void KeyspaceReport::fill_memory(InfoFacts& facts) {
   // As in Redis, cache the allocator statistics and the RSS, because reading them takes as long as the rest
   // of INFO.
@@ -57,7 +46,7 @@ void KeyspaceReport::fill_memory(InfoFacts& facts) {
   facts.allocator_resident = allocator_.resident;
   facts.allocator_muzzy = allocator_.muzzy;
   facts.total_system_memory = system_memory_;
-  facts.container_memory_limit = container_limit();
+  facts.container_memory_limit = parts_.config->container_memory_limit;
   static const std::string kAllocator = allocator_name();
   facts.allocator = kAllocator;
   facts.lazyfree_pending = parts_.lazy_free.pending();
@@ -82,8 +71,6 @@ void KeyspaceReport::fill(InfoFacts& facts, unsigned wanted) {
 }
 
 void KeyspaceReport::fill(NodeCondition& node) const {
-  if (const std::uint64_t maxmemory = parts_.config->maxmemory; maxmemory != 0)
-    node.container_memory = {.limit = container_limit(), .maxmemory = maxmemory};
   parts_.discarded_data.fill(node);
   node.kept_copy_error = parts_.loaded_keys.error();
   for (const std::string_view marker : backup::kMarkers) {
@@ -95,8 +82,10 @@ void KeyspaceReport::fill(NodeCondition& node) const {
     node.fragmentation = {.allocated = memory.allocated, .wasted = memory.wasted};
   if (!parts_.memory_limit.refuses()) return;
   node.memory_shortage = {.used = allocated_bytes(),
-                          .limit = parts_.config->maxmemory,
-                          .policy = parts_.config.text("maxmemory-policy").value_or("")};
+                          .limit = parts_.config->effective_maxmemory(),
+                          .policy = parts_.config.text("maxmemory-policy").value_or(""),
+                          .container_limit = parts_.config->container_memory_limit,
+                          .is_limited_by_container = parts_.config->is_limited_by_container()};
 }
 
 void KeyspaceReport::reset_statistics() {

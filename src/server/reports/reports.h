@@ -88,7 +88,6 @@ class KeyspaceReport {
 
  private:
   void fill_memory(InfoFacts& facts);
-  [[nodiscard]] std::uint64_t container_limit() const;
 
   Parts parts_;
   std::uint64_t peak_memory_ = 0;
@@ -96,8 +95,6 @@ class KeyspaceReport {
   AllocatorFigures allocator_;
   std::uint64_t resident_ = 0;
   std::uint64_t system_memory_ = 0;
-  mutable std::uint64_t container_limit_ = 0;
-  mutable MonoTime container_limit_expires_{};
 };
 
 // Reports ports, connections, traffic and encryption.

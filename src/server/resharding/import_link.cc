@@ -143,7 +143,9 @@ bool ImportLink::is_write_to_slots(const Prepared& request) {
          });
 }
 
-std::size_t ImportLink::memory_margin(const Settings& settings) { return settings.maxmemory / 32; }
+std::size_t ImportLink::memory_margin(const Settings& settings) {
+  return settings.effective_maxmemory() / 32;
+}
 
 // Returns whether `bytes` more can be imported within maxmemory, counting the memory that eviction can free
 // between batches of requests. Eviction skips the keys being imported, so the import must stop when no other
@@ -172,7 +174,7 @@ void ImportLink::apply(const Prepared& request) {
   if (!has_memory_for(bytes)) {
     return parts_.listener.on_link_failed(
         "the keys do not fit into the target's maxmemory, and its maxmemory-policy cannot evict enough. Raise "
-        "maxmemory there");
+        "maxmemory there, or its container's memory limit");
   }
   // Disable expiry while applying the command, because the source decides when a key expires, as a primary
   // does for its replica.

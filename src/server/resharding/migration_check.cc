@@ -183,7 +183,7 @@ void MigrationCheck::check_target(const NodeId& source, const SlotBitmap& slots,
 
 void MigrationCheck::check_memory(const SlotSizes& sizes, CheckReport& report) const {
   const Settings& settings = parts_.settings;
-  if (settings.maxmemory == 0) return;
+  if (!settings.has_memory_limit()) return;
   const std::size_t margin = ImportLink::memory_margin(settings);
   const std::uint64_t available = std::max(parts_.memory.free_bytes(), margin) - margin;
   const auto rule = eviction_rule(settings.maxmemory_policy, settings.maxmemory_samples);

@@ -140,7 +140,7 @@ void ReplicaChecks::start_control(Check& check) const {
 
 void ReplicaChecks::decide(Check& check) const {
   check.facts.is_in_sync = check.replica.has_data_set && check.replica.lag_seconds <= kMostSecondsWithoutAck;
-  check.facts.primary_maxmemory = parts_.settings.maxmemory;
+  check.facts.primary_maxmemory = parts_.settings.effective_maxmemory();
   const Obstacle before = std::exchange(check.obstacle, check_successor(check.facts));
   if (before == check.obstacle || (!is_flaw(before) && !is_flaw(check.obstacle))) return;
   const std::string name = fmt::format("{}:{}", check.replica.ip, check.replica.port);

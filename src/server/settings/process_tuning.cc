@@ -22,8 +22,9 @@ void ProcessTuning::start() {
     (void)may_call(RiskyCall::kSetAffinity);
   if (settings.disable_thp) warn_on_error(refuse_huge_pages());
   warn_on_error(set_affinity(settings.server_cpulist));
-  for (JobThread* const thread : {&parts_.jobs, &parts_.freeing})
-    thread->submit([list = settings.bio_cpulist] { (void)set_affinity(list); });
+  for (JobThread* const thread : {&parts_.jobs, &parts_.freeing}) {
+    if (thread->start()) thread->submit([list = settings.bio_cpulist] { (void)set_affinity(list); });
+  }
   apply_allocator_thread();
   apply_watchdog();
 }

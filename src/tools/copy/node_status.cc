@@ -53,7 +53,9 @@ Result<NodeStatus> parse_node_status(std::string_view info) {
       to_number(fields[fields.contains("total_blocking_keys") ? "total_blocking_keys" : "blocked_clients"]) >
       0;
   status.evicted_keys = to_number(fields["evicted_keys"]);
-  if (const std::uint64_t limit = to_number(fields["maxmemory"]); limit > 0)
+  const char* const limit_field =
+      fields.contains("maxmemory_effective") ? "maxmemory_effective" : "maxmemory";
+  if (const std::uint64_t limit = to_number(fields[limit_field]); limit > 0)
     status.free_memory = limit - std::min(limit, to_number(fields["used_memory"]));
   status.time = {static_cast<std::int64_t>(to_number(fields["server_time_usec"]) / 1000)};
   return status;

@@ -23,6 +23,24 @@ std::string reply(Config& config, const std::vector<std::string>& words) {
   return "-ERR " + std::get<SetRefusal>(outcome).message();
 }
 
+TEST(ContainerLimit, CapsTheEffectiveMaxmemory) {
+  constexpr std::uint64_t kMiB = 1 << 20;
+  Config config;
+  for (const auto& [limit, ceiling] : {std::pair{1000U, 900U}, {128U, 96U}, {40U, 20U}, {0U, 0U}}) {
+    config.found_container_limit(limit * kMiB);
+    EXPECT_EQ(config->effective_maxmemory(), ceiling * kMiB);
+    EXPECT_EQ(config->has_memory_limit(), limit != 0);
+  }
+  config.found_container_limit(128 * kMiB);
+  EXPECT_EQ(config.text("maxmemory"), "0");
+  ASSERT_TRUE(config.set("maxmemory", "64mb"));
+  EXPECT_EQ(config->effective_maxmemory(), 64 * kMiB);
+  EXPECT_FALSE(config->is_limited_by_container());
+  ASSERT_TRUE(config.set("maxmemory", "1gb"));
+  EXPECT_EQ(config->effective_maxmemory(), 96 * kMiB);
+  EXPECT_TRUE(config->is_limited_by_container());
+}
+
 TEST(Config, TypedValues) {
   Config config;
   EXPECT_EQ(config->port, 6379);

@@ -40,7 +40,6 @@ const std::vector<Sick>& all_that_is_known() {
       {"kKeptCopyUnwritten", [](NodeCondition& node) { node.kept_copy_error = "the disk is full"; }},
       {"kKeptCopies",
        [](NodeCondition& node) { node.kept_copies = {"/data/dump.rdb.kept-20261223-101500"}; }},
-      {"kContainerMemory", [](NodeCondition& node) { node.container_memory = {1000, 1000}; }},
       {"kMemoryFragmented", [](NodeCondition& node) { node.fragmentation = {1000, 900}; }},
       {"kIoThreadsCapped", [](NodeCondition& node) { node.capped_io_threads = {8, 2}; }},
       {"kMemoryFull", [](NodeCondition& node) { node.memory_shortage = {100, 90, "noeviction"}; }},

@@ -53,6 +53,10 @@ class AppendOnly final : public AppendOnlyActions {
   void set_id_listener(std::function<void()> listener);
   ~AppendOnly() override;
 
+  // Returns true if the caller must set `appendonly yes`, because the previous process turned the AOF on at
+  // runtime and then crashed. Call it once, before `load`.
+  [[nodiscard]] bool recover_enabled_state();
+
   struct Loaded {
     Result<void> outcome;
     StartupSource source = StartupSource::kAof;  // With any other value, nothing has been loaded yet.
@@ -72,6 +76,8 @@ class AppendOnly final : public AppendOnlyActions {
   // Writes and fsyncs all data at shutdown. `allow_loss` means that the caller of SHUTDOWN accepts an
   // incomplete AOF, so the timeout for an unresponsive disk is shorter.
   [[nodiscard]] Result<void> finish(bool allow_loss);
+  // Records a clean stop. Call it when the shutdown can no longer fail.
+  void on_shutdown();
   // Returns true if a background thread is blocked on an unresponsive disk. That thread uses this object's
   // memory, so the object must not be destroyed.
   [[nodiscard]] bool is_stuck() const;

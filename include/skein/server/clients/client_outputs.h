@@ -41,6 +41,9 @@ class ClientOutputs {
     if (has_output && is_over_limit(client.session)) cut(client);
   }
 
+  // Recomputes the hard limit of normal clients that have none, from the free memory of the container.
+  void update_default_limit();
+
   // Cut for their limits, replicas among them.
   [[nodiscard]] std::uint64_t disconnections() const { return disconnections_; }
   void note_disconnection() { ++disconnections_; }
@@ -55,7 +58,8 @@ class ClientOutputs {
   // The bytes a client may be owed before its further requests wait. They wait until it is owed half of that.
   static constexpr std::size_t kThrottleAbove = 32 * 1024 * 1024;
 
-  [[nodiscard]] const OutputLimit& limit_of(const Session& session) const;
+  [[nodiscard]] OutputLimit limit_of(const Session& session) const;
+  [[nodiscard]] bool has_default_limit(const Session& session) const;
   void throttle(Client& client) const;
   [[nodiscard]] bool is_over_limit(Session& session) const;
   void cut(Client& client);
@@ -65,6 +69,7 @@ class ClientOutputs {
   const NodeFacts& facts_;
   const LogOfClients& log_;
   FlushReplica flush_replica_;
+  std::uint64_t default_limit_ = 0;  // This is 0 outside a container.
   std::uint64_t disconnections_ = 0;
   std::vector<ClientNet::Owed> expected_;
 };

@@ -22,6 +22,7 @@ class Config;
 class Dispatcher;
 class GateMask;
 class Keyspace;
+class Log;
 struct DialWay;
 struct MigrationLink;
 
@@ -37,6 +38,7 @@ class Migrations final : public MigrationActions, private ClosingListener {
     const NodeFacts& facts;
     GateMask& gates;
     Turn& turn;
+    Log& log;
   };
   explicit Migrations(Parts parts);
   ~Migrations() override;
@@ -74,6 +76,8 @@ class Migrations final : public MigrationActions, private ClosingListener {
 
   void arm_timer(MonoTime when);
   void on_timer();
+  void on_timeout(Flight& flight, MonoTime now);
+  [[nodiscard]] std::optional<NodeId> target_of_slot(const Flight& flight) const;
   [[nodiscard]] MonoTime give_up_at(const Flight& flight) const;
 
   Parts parts_;

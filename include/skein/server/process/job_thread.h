@@ -25,8 +25,11 @@ class JobThread {
   JobThread(const JobThread&) = delete;
   JobThread& operator=(const JobThread&) = delete;
 
-  // Runs `work` on the helper thread, then `done`, if there is one, on the event loop.
+  // Runs `work` on the helper thread, then `done`, if there is one, on the event loop. If the system
+  // refuses to start the thread, `work` runs before this call returns.
   void submit(Job work, Job done = {});
+  // Starts the thread unless it is running, and returns whether it is running now.
+  [[nodiscard]] bool start();
   // Not yet finished, the running one included.
   [[nodiscard]] std::size_t pending() const;
 

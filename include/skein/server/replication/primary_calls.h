@@ -30,7 +30,7 @@ namespace skein {
 // Returns true if the configuration lets this replica diverge from its primary, by accepting writes or
 // evicting keys.
 [[nodiscard]] inline bool may_diverge(const Settings& settings) {
-  return !settings.replica_read_only || (settings.maxmemory != 0 && !settings.replica_ignore_maxmemory);
+  return !settings.replica_read_only || (settings.has_memory_limit() && !settings.replica_ignore_maxmemory);
 }
 
 class PrimaryCalls final : public Peer {

@@ -31,6 +31,10 @@ class AofFiles {
   [[nodiscard]] AofWriter& stream() { return stream_; }
   [[nodiscard]] const AofWriter& stream() const { return stream_; }
 
+  // Whether the AOF is on because of a change at runtime, which the next start may not know about.
+  [[nodiscard]] bool is_enabled_at_runtime() const { return is_enabled_at_runtime_; }
+  void set_enabled_at_runtime() { is_enabled_at_runtime_ = true; }
+
   void set_id_listener(std::function<void()> listener) { id_listener_ = std::move(listener); }
   // Starts appending the replication stream to `file`, from the stream's current end.
   void write_stream(std::unique_ptr<IncrFile> file, bool waits_for_base);
@@ -53,6 +57,7 @@ class AofFiles {
   ReplicaOnlyRanges skipped_;
   AofWriter& stream_;
   std::function<void()> id_listener_ = [] {};
+  bool is_enabled_at_runtime_ = false;
   std::uint64_t closed_size_ = 0;
   std::uint64_t base_size_ = 0;
 };

@@ -51,6 +51,32 @@ AofStartup::AofStartup(const AppendOnly::Parts& parts, AofFiles& files, RewriteR
                 .jobs = parts.jobs,
                 .logger = parts.logger}) {}
 
+bool AofStartup::recover_enabled_state() {
+  const AofDirectory folder(parts_.config.settings());
+  const auto record = folder.peek_record();
+  if (parts_.config->appendonly || !record || !record->stays_on) return false;
+  // The marker may belong to a running server that shares the directory.
+  if (const auto taken = files_.lock_directory(); !taken) {
+    parts_.logger.warning("Not loading an AOF that was turned on at runtime: " + taken.error().message());
+    return false;
+  }
+  const std::string rdb = parts_.config->dbfilename.empty() ? "" : parts_.snapshots.find_dump();
+  if (!rdb.empty() && parts_.snapshots.dumps().origin_of(rdb) == DumpOrigin::kPlaced) {
+    parts_.logger.warning(fmt::format(
+        "Not loading the AOF in {}, which was on when the server crashed, because {} has been replaced since",
+        folder.path(), rdb));
+    files_.lock().set_stays_on(false);
+    files_.lock().release();
+    return false;
+  }
+  parts_.logger.warning(fmt::format(
+      "Starting with 'appendonly yes', because the AOF was turned on at runtime and the server did not stop "
+      "cleanly. Add that line to the configuration. To start without this AOF instead, move {} away",
+      folder.path()));
+  files_.set_enabled_at_runtime();
+  return true;
+}
+
 void AofStartup::load(bool has_rdb, std::function<void(AppendOnly::Loaded)> done) {
   StartupFiles found{.appendonly = parts_.config->appendonly, .has_rdb = has_rdb};
   if (!found.appendonly) return done({.outcome = {}, .source = choose_startup_source(found), .facts = {}});
@@ -60,6 +86,7 @@ void AofStartup::load(bool has_rdb, std::function<void(AppendOnly::Loaded)> done
   auto manifest = folder.read();
   if (!manifest) return done({.outcome = manifest.error(), .facts = {}});
   files_.lock().adopt_rdb();
+  files_.lock().set_stays_on(files_.is_enabled_at_runtime());
   if (*manifest) found = files_.lock().describe(**manifest);
   found.has_rdb = found.has_rdb && has_rdb;
   if (const StartupSource source = choose_startup_source(found); source != StartupSource::kAof) {

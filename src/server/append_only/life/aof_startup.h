@@ -20,7 +20,8 @@ class AofStartup {
  public:
   AofStartup(const AppendOnly::Parts& parts, AofFiles& files, RewriteRunner& rewriting);
 
-  // These two functions implement AppendOnly::load and AppendOnly::begin.
+  // These three functions implement those of the same names in AppendOnly.
+  [[nodiscard]] bool recover_enabled_state();
   void load(bool has_rdb, std::function<void(AppendOnly::Loaded)> done);
   [[nodiscard]] Result<void> begin(const std::string& dump);
   // Implements DEBUG LOADAOF.

@@ -66,6 +66,7 @@ class RewriteRunner::Effects {
     owner_.own_files_ =
         effect.written && !lock().preserve_failed() ? folder().fingerprint(*effect.written) : 0;
     if (effect.written) files_.abandoned().begin(folder(), *effect.written);
+    lock().set_stays_on(false);
     lock().release();
   }
   void operator()(const action::NoteOwnFiles& effect) {
@@ -134,6 +135,8 @@ class RewriteRunner::Effects {
     stream().restart_in(std::move(owner_.made_), effect.from);
   }
   void operator()(const action::TrustStream&) {
+    // The marker must be durable before any write counts as durable.
+    lock().set_stays_on(files_.is_enabled_at_runtime());
     stream().on_base_written();
     files_.abandoned().end();
   }

@@ -8,12 +8,13 @@ namespace {
 constexpr FileStamp kDump{.size = 1234, .changed = 1'798'020'900'123'456'789};
 
 TEST(FolderNotes, AreReadAsTheyWereWritten) {
-  for (const LockRecord& note : {LockRecord{}, LockRecord{.dump = kDump},
-                                 LockRecord{.continued = LockRecord::Continued{7, kDump, false}},
-                                 LockRecord{kDump, LockRecord::Replaced{UINT64_MAX, true},
-                                            LockRecord::Continued{UINT64_MAX, kDump, true}},
-                                 LockRecord{.replaced = LockRecord::Replaced{UINT64_MAX, false}},
-                                 LockRecord{.dump = kDump, .replaced = LockRecord::Replaced{7, true}}}) {
+  for (const LockRecord& note :
+       {LockRecord{}, LockRecord{.dump = kDump},
+        LockRecord{.continued = LockRecord::Continued{7, kDump, false}},
+        LockRecord{kDump, LockRecord::Replaced{UINT64_MAX, true},
+                   LockRecord::Continued{UINT64_MAX, kDump, true}, true},
+        LockRecord{.stays_on = true}, LockRecord{.replaced = LockRecord::Replaced{UINT64_MAX, false}},
+        LockRecord{.dump = kDump, .replaced = LockRecord::Replaced{7, true}}}) {
     EXPECT_EQ(LockRecord::parse(note.text()), note) << note.text();
     EXPECT_EQ(note.text().size(), 256U);
   }
