@@ -10,6 +10,7 @@
 #include <skein/base/text.h>
 #include <skein/config/edited_text.h>
 #include <skein/config/parse.h>
+#include <skein/config/user_lines.h>
 
 namespace skein {
 
@@ -57,7 +58,8 @@ std::string explain_rule_error(RuleError error, std::string_view rule) {
 // messages match Redis's exactly.
 class UserFileReader {
  public:
-  UserFileReader(std::string_view file, RuleContext context) : file_(file), context_(context) {}
+  UserFileReader(const Settings& settings, RuleContext context)
+      : file_(settings.aclfile), requirepass_(settings.requirepass), context_(context) {}
 
   void read_line(std::string_view line) {
     ++number_;
@@ -81,6 +83,7 @@ class UserFileReader {
 
   std::vector<User> users;
   std::string errors;
+  bool has_replaced_nopass = false;
 
  private:
   void read_rules(User& user, std::span<const std::string_view> words) {
@@ -100,9 +103,15 @@ class UserFileReader {
         errors += fmt::format("{}:{}: {}. ", file_, number_, explain_rule_error(error, rule));
       }
     }
+    if (user.takes_any_password && !requirepass_.empty() &&
+        adds_nothing_to_requirepass(user.name, joined.rules, requirepass_)) {
+      set_only_password(user, requirepass_);
+      has_replaced_nopass = true;
+    }
   }
 
   std::string_view file_;
+  std::string_view requirepass_;
   RuleContext context_;
   std::set<std::string_view> names_;
   int number_ = 0;
@@ -134,13 +143,17 @@ DeclaredUsers default_user_alone(const Settings& settings, const CommandTable& c
 
 Result<DeclaredUsers> parse_user_file(std::string_view text, const Settings& settings,
                                       const CommandTable& commands) {
-  UserFileReader reader(settings.aclfile, rule_context(settings, commands));
+  UserFileReader reader(settings, rule_context(settings, commands));
   // The limit keeps the error short if the file is not an ACL file at all.
   constexpr std::size_t kMostErrorBytes = 16384;
   for (const std::string_view line : split_at('\n', text)) {
     if (reader.errors.size() < kMostErrorBytes) reader.read_line(line);
   }
-  if (reader.errors.empty()) return with_default_user(std::move(reader.users), settings, commands);
+  if (reader.errors.empty()) {
+    DeclaredUsers declared = with_default_user(std::move(reader.users), settings, commands);
+    declared.has_replaced_nopass = reader.has_replaced_nopass;
+    return declared;
+  }
   for (const ConfigNotice& hint : find_lookalikes(text, settings.aclfile))
     reader.errors += fmt::format("{}: {}. ", hint.origin.str(), hint.text);
   return Error(reader.errors +
@@ -186,6 +199,11 @@ bool is_requirepass_overruled(const DeclaredUsers& declared, const Settings& set
 
 std::string requirepass_notice(const DeclaredUsers& declared, const Settings& settings) {
   if (settings.requirepass.empty()) return {};
+  if (declared.has_replaced_nopass) {
+    return fmt::format(
+        "The default user requires the password from requirepass, although {} gives it nopass. redis-server would require no password with these files. Run ACL SAVE to update that line, or remove requirepass if clients do not send it.",
+        settings.aclfile);
+  }
   if (!declared.names_default) {
     if (settings.aclfile.empty()) return {};
     return fmt::format(

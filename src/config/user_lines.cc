@@ -25,23 +25,6 @@ bool has_digest(std::span<const std::string> rules) {
   return std::ranges::any_of(rules, [](const std::string& rule) { return rule.starts_with('#'); });
 }
 
-// Returns whether a `user default` line only restates the defaults. Redis's CONFIG REWRITE adds such a line
-// to every file, and it must not override a `requirepass` that is added later. `&*` is optional because Redis
-// 6.0 did not write it, and a user with +@all could grant it to itself anyway.
-bool adds_nothing_to_requirepass(std::string_view name, std::span<const std::string> rules,
-                                 std::string_view requirepass) {
-  if (name != "default") return false;
-  constexpr std::array<std::string_view, 7> kDefaultRules{"on",     "nopass", "sanitize-payload", "~*", "&*",
-                                                          "alldbs", "+@all"};
-  const auto is_default_rule = [&](const std::string& rule) {
-    return std::ranges::find(kDefaultRules, rule) != kDefaultRules.end() ||
-           (!requirepass.empty() && rule == "#" + sha256_hex(requirepass));
-  };
-  const auto has = [&](std::string_view rule) { return std::ranges::find(rules, rule) != rules.end(); };
-  return has("on") && has("~*") && has("+@all") && (has("nopass") || !requirepass.empty()) &&
-         std::ranges::all_of(rules, is_default_rule);
-}
-
 std::string comment_about(std::string_view name) { return fmt::format("{}{} ", kInsteadOfUser, quote(name)); }
 
 std::string comment_against(const UserLine& line) {
@@ -107,6 +90,20 @@ std::string replace_user_lines(std::string_view old_text, InPlaceOf&& in_place_o
 }
 
 }  // namespace
+
+bool adds_nothing_to_requirepass(std::string_view name, std::span<const std::string> rules,
+                                 std::string_view requirepass) {
+  if (name != "default") return false;
+  constexpr std::array<std::string_view, 7> kDefaultRules{"on",     "nopass", "sanitize-payload", "~*", "&*",
+                                                          "alldbs", "+@all"};
+  const auto is_default_rule = [&](const std::string& rule) {
+    return std::ranges::find(kDefaultRules, rule) != kDefaultRules.end() ||
+           (!requirepass.empty() && rule == "#" + sha256_hex(requirepass));
+  };
+  const auto has = [&](std::string_view rule) { return std::ranges::find(rules, rule) != rules.end(); };
+  return has("on") && has("~*") && has("+@all") && (has("nopass") || !requirepass.empty()) &&
+         std::ranges::all_of(rules, is_default_rule);
+}
 
 EffectiveUserLines effective_user_lines(std::vector<UserLine> lines, std::string_view file_text,
                                         std::string_view requirepass) {

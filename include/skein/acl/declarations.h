@@ -22,6 +22,8 @@ struct DeclaredUsers {
   // Whether the default user is declared explicitly. If it is not, it gets all permissions and the password
   // from `requirepass`.
   bool names_default = false;
+  // Whether the ACL file has an unrestricted default user with `nopass`, which got `requirepass` instead.
+  bool has_replaced_nopass = false;
 };
 
 // Returns only the implicit default user, for a server that declares no users.

@@ -8,6 +8,7 @@
 
 #include <map>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,6 +16,12 @@
 #include <skein/config/parse.h>
 
 namespace skein {
+
+// Returns whether a `user default` line only restates the defaults. Redis's CONFIG REWRITE and ACL SAVE write
+// such a line to every file, and it must not override a `requirepass` that is added later. `&*` is optional
+// because Redis 6.0 did not write it, and a user with +@all could grant it to itself anyway.
+[[nodiscard]] bool adds_nothing_to_requirepass(std::string_view name, std::span<const std::string> rules,
+                                               std::string_view requirepass);
 
 struct EffectiveUserLines {
   std::vector<UserLine> lines;
