@@ -61,6 +61,7 @@ RuleError add_channel_pattern(Selector& selector, std::string_view text) {
 
 void set_all_commands(Selector& selector, bool allowed) {
   allowed ? selector.commands.set() : selector.commands.reset();
+  selector.may_change_role = allowed;
   selector.inherited_denials.reset();
   selector.first_arguments.clear();
   selector.begins_with_all_commands = allowed;
@@ -156,6 +157,14 @@ RuleError set_commands(Selector& selector, std::string_view name, bool allowed, 
                             : allow_first_argument(selector, *command, name.substr(bar + 1), context);
 }
 
+bool allows_role_change(const Selector& selector, const CommandTable& commands) {
+  const auto allows = [&](std::string_view name) {
+    const Command* const command = find_by_original_name(commands, name);
+    return command != nullptr && selector.commands[command->index];
+  };
+  return allows("replicaof") || allows("slaveof");
+}
+
 }  // namespace
 
 const Command* find_by_original_name(const CommandTable& commands, std::string_view name) {
@@ -192,6 +201,7 @@ RuleError apply_selector_rule(Selector& selector, std::string_view rule, const R
     selector.commands |= std::exchange(selector.inherited_denials, {});
     const RuleError error = set_commands(selector, rule.substr(1), rule[0] == '+', context);
     inherit_denials(selector, context.commands);
+    selector.may_change_role = allows_role_change(selector, context.commands);
     return error;
   } else if (!is("alldbs")) {  // Valkey 9.1 writes `alldbs` for users with access to all databases.
     return RuleError::kSyntax;

@@ -6,6 +6,7 @@
 
 #include <skein/acl/user.h>
 #include <skein/base/text.h>
+#include <skein/base/wire_words.h>
 #include <skein/command/table/command.h>
 #include <skein/command/table/key_finder.h>
 
@@ -73,6 +74,13 @@ Verdict check_selector(const Selector& selector, const Command& command, CallWor
   return {};
 }
 
+// Sentinels and stopping primaries send passwords to the addresses in hello messages. Only a user who could
+// redirect the server anyway may therefore publish one. Every Sentinel needs that permission for failovers.
+bool is_denied_hello(std::span<const Selector> selectors, const Command& command, CallWords arguments) {
+  return command.traits.carries_hello && arguments.size() > 1 && arguments[1] == wire_words::kHelloChannel &&
+         std::ranges::none_of(selectors, &Selector::may_change_role);
+}
+
 // Kept out of line so that the fast path of check_permissions() does not set up this function's stack frame.
 [[gnu::noinline]] Verdict check_selectors(std::span<const Selector> selectors, const Command& command,
                                           CallWords arguments) {
@@ -85,10 +93,11 @@ Verdict check_selector(const Selector& selector, const Command& command, CallWor
   } else if (command.first_key_use != 0 && command.first_key < arguments.size()) {
     keys.push_back({command.first_key, command.first_key_use});
   }
+  const bool is_forged_hello = is_denied_hello(selectors, command, arguments);
   Verdict farthest;
   for (const Selector& selector : selectors) {
     const Verdict verdict = check_selector(selector, command, arguments, keys, channels);
-    if (verdict.allows()) return verdict;
+    if (verdict.allows()) return is_forged_hello ? denial(Denied::kChannel, 1) : verdict;
     if (std::tie(verdict.denied, verdict.position) > std::tie(farthest.denied, farthest.position))
       farthest = verdict;
   }
@@ -115,6 +124,10 @@ Verdict check_permissions(const User& user, const Command& command, CallWords ar
     }
   }
   return check_selectors(user.selectors, command, arguments);
+}
+
+bool lacks_right_to_hello(const User& user, const Command& command, CallWords arguments) {
+  return is_denied_hello(user.selectors, command, arguments);
 }
 
 bool may_read_any_key_in(const User& user, const Command& command, CallWords arguments) {

@@ -44,6 +44,7 @@ struct Selector {
   std::bitset<kMaxCommands> inherited_denials;
   bool has_all_keys = false;
   bool has_all_channels = false;
+  bool may_change_role = false;  // `commands` includes REPLICAOF or SLAVEOF.
   std::vector<KeyPattern> keys;
   std::vector<std::string> channels;
   std::vector<FirstArgument> first_arguments;

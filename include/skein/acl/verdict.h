@@ -29,6 +29,11 @@ struct Verdict {
 [[nodiscard]] Verdict check_permissions(const User& user, const Command& command,
                                         std::span<const std::string_view> arguments);
 
+// Returns whether the call publishes on the Sentinels' hello channel, and the user may run neither REPLICAOF
+// nor SLAVEOF. check_permissions() then denies the channel.
+[[nodiscard]] bool lacks_right_to_hello(const User& user, const Command& command,
+                                        std::span<const std::string_view> arguments);
+
 // Returns whether one selector both allows the command and grants read access to all keys. SORT with BY or
 // GET needs this, because its arguments do not list the keys that it reads.
 [[nodiscard]] bool may_read_any_key_in(const User& user, const Command& command,

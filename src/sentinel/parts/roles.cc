@@ -15,10 +15,11 @@ namespace {
 // A rejected role change is retried only within this time, because the decision may be outdated afterwards.
 constexpr seconds kRetryWindow{2};
 
-// Returns the ACL rule that fixes a NOPERM error. A channel error can only refer to the hello channel.
-std::string missing_rule(std::string_view error) {
-  const bool is_channel = error.find("channel") != std::string_view::npos;
-  return is_channel ? fmt::format("&{}", kHelloChannel) : missing_acl_rule(error);
+// Returns the ACL rules that fix a NOPERM error. A channel error can only refer to the hello channel, on
+// which a Skein server lets only users with SLAVEOF publish.
+std::string missing_rule(std::string_view command, std::string_view error) {
+  if (!error.contains("channel")) return missing_acl_rule(error);
+  return fmt::format("&{}{}", kHelloChannel, command == "PUBLISH" ? " +slaveof" : "");
 }
 
 }  // namespace
@@ -79,7 +80,7 @@ void Roles::note_refusal(const Instance& server, const PendingReply& pending, co
   const bool is_unknown = server.is_server() && is_unknown_command(reply.text);
   if (!is_unknown && !reply.text.starts_with("NOPERM")) return;
   const Shard::Refusal refusal{endpoint(), shard.renamed(pending.command), is_unknown,
-                               missing_rule(reply.text), !server.is_server()};
+                               missing_rule(pending.command, reply.text), !server.is_server()};
   const auto [known, is_new] = shard.refusals.try_emplace(pending.command, refusal);
   if (!is_new && known->second.sent_as == refusal.sent_as &&
       known->second.right.starts_with('&') == refusal.right.starts_with('&'))

@@ -145,5 +145,32 @@ TEST_F(UsersTest, TheLogOfRefusalsIsBounded) {
   EXPECT_EQ(access.refusals().entries().front().count, 1U);
 }
 
+TEST_F(UsersTest, OnlyAnUnrestrictedNopassLineYieldsToRequirepass) {
+  use_file();
+  ASSERT_TRUE(config.set("requirepass", "secret"));
+  actions.user_file = "user default on nopass ~* &* +@all -flushall\n";
+  EXPECT_EQ(line("ACL LOAD"), ok());
+  EXPECT_EQ(connect().line("GET k"), null());
+  actions.user_file = "user default on nopass sanitize-payload ~* &* +@all\n";
+  EXPECT_EQ(line("ACL LOAD"), ok());
+  BedClient& late = connect();
+  EXPECT_THAT(late.line("GET k"), testing::StartsWith("-NOAUTH"));
+  EXPECT_EQ(late.line("AUTH secret"), ok());
+}
+
+TEST_F(UsersTest, PublishingAHelloNeedsPermissionToChangeTheRole) {
+  const std::string hello = "PUBLISH __sentinel__:hello text";
+  BedClient& user = user_with("&* +@all -@admin");
+  EXPECT_THAT(user.line(hello), testing::StartsWith("-NOPERM"));
+  EXPECT_EQ(user.line("PUBLISH other text"), ":0\r\n");
+  for (const std::string rules :
+       {"+slaveof", "-slaveof +replicaof", "-replicaof (+slaveof)", "clearselectors +@all"}) {
+    ASSERT_EQ(line("ACL SETUSER u " + rules), ok());
+    EXPECT_EQ(user.line(hello), ":0\r\n") << rules;
+  }
+  ASSERT_EQ(line("ACL SETUSER u resetchannels"), ok());
+  EXPECT_THAT(user.line(hello), testing::StartsWith("-NOPERM"));
+}
+
 }  // namespace
 }  // namespace skein
