@@ -66,7 +66,7 @@ skein_layer(commands/cluster SEES base doctor resp config stats keyspace command
 skein_layer(commands/server SEES base resp config stats keyspace command/table acl session command pubsub scripting services)
 skein_layer(commands/debug SEES base resp config keyspace modules persist command/table command scripting services LIBS crypto)
 skein_layer(commands/reports SEES base doctor resp config stats keyspace command/table session command pubsub scripting services sentinel cluster/node)
-skein_layer(commands/sentinel SEES base resp command/table command services sentinel)
+skein_layer(commands/sentinel SEES base resp command/table session command services sentinel)
 skein_layer(modules/json/commands SEES base resp keyspace command/table command modules/json)
 skein_layer(modules/bloom/commands SEES base resp config keyspace command/table command modules/bloom)
 skein_layer(commands SEES base config command/table command commands/strings commands/hashes commands/sets commands/lists commands/zsets

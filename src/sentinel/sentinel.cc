@@ -89,6 +89,7 @@ Effects Sentinel::start(int port, Now now) {
   for (const auto& shard : state.shards)
     state.emit(Level::kWarning, "+monitor", *shard->primary,
                fmt::format("quorum {}", shard->settings.quorum));
+  parts_->hellos.begin_waits();
   return take_effects();
 }
 
@@ -111,6 +112,7 @@ Effects Sentinel::tick(Now now) {
       if (!shard->sentinels.empty()) Links::schedule_hellos(*shard);
     }
   }
+  parts_->hellos.end_overdue_waits();
   if (std::ranges::any_of(state.shards, &Shard::in_failover)) state.led_at = now.mono;
   for (const auto& shard : state.shards) watch(*shard);
   for (const auto& shard : state.shards) {
@@ -290,13 +292,14 @@ Effects Sentinel::on_script_ended(ScriptId script, int signal, int code, Now now
   return take_effects();
 }
 
-Effects Sentinel::on_hello(std::string_view text, Now now) {
+Effects Sentinel::on_hello(std::string_view text, Now now, bool has_logged_in) {
   state_->now = now;
   // A withdrawal counts only here, because any client of a monitored server can publish there.
   if (const auto withdrawal = read_withdrawal(text)) {
     if (Shard* const shard = find(withdrawal->shard)) parts_->elections.on_withdrawal(*shard, *withdrawal);
   }
-  parts_->hellos.on_hello(text, HelloHandler::Route::kDirect);
+  parts_->hellos.on_hello(text,
+                          has_logged_in ? HelloHandler::Route::kDirect : HelloHandler::Route::kAnonymous);
   return take_effects();
 }
 

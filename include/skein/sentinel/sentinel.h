@@ -67,8 +67,9 @@ class Sentinel final : public Listing {
   Effects on_script_failed(ScriptId script, Now now);
   Effects on_script_ended(ScriptId script, int signal, int code, Now now);
 
-  // Handles a hello message that another Sentinel sent directly with PUBLISH.
-  Effects on_hello(std::string_view text, Now now);
+  // Handles a hello message that another Sentinel sent directly with PUBLISH. `has_logged_in` says whether
+  // the sender has shown a password or certificate.
+  Effects on_hello(std::string_view text, Now now, bool has_logged_in = false);
   // The reply to SENTINEL IS-MASTER-DOWN-BY-ADDR. The caller must perform the effects, which save the vote,
   // before sending this reply.
   struct DownReply {

@@ -59,6 +59,11 @@ struct Shard {
   Epoch vote_epoch;
   std::optional<MonoTime> voted_at;  // When this Sentinel voted for another one, if that was recently.
 
+  // A restarted Sentinel may have missed a failover. Until this time, or until another Sentinel's hello
+  // message, it does not tell clients which server is the primary.
+  std::optional<MonoTime> awaits_hello_until;
+  bool has_logged_unknown_primary = false;
+
   FailoverStep step = FailoverStep::kNone;
   Epoch failover_epoch;
   MonoTime step_since{};
@@ -75,6 +80,7 @@ struct Shard {
   Demotion demotion;
 
   [[nodiscard]] bool in_failover() const { return step != FailoverStep::kNone; }
+  [[nodiscard]] bool awaits_hello(MonoTime now) const { return awaits_hello_until > now; }
   // Returns the primary's address for clients. It changes as soon as the promotion is confirmed.
   [[nodiscard]] const Address& current_address() const {
     return promoted != nullptr && step >= FailoverStep::kReconfigureReplicas ? promoted->address

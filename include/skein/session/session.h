@@ -99,6 +99,7 @@ enum class SuspendReason : std::uint8_t {
   kHandover,      // SHUTDOWN, while a replica takes over
   kSeeds,         // CLUSTER BOOTSTRAP, DOCTOR or REBALANCE, while other nodes are asked
   kSettings,      // CLUSTER APPLY or SETTINGS, while the nodes agree on the change
+  kPeerHello,     // SENTINEL MASTER and the like, until a restarted Sentinel has heard from another one
   kRunsLong,      // its own next slice
   kBusy,          // the end of another client's call that runs long
   kDebugged,      // the end of the process in which its script is debugged

@@ -3,6 +3,7 @@
 #include <skein/command/table/spec_list.h>
 #include <skein/commands/sentinel/specs.h>
 #include <skein/sentinel/hello.h>
+#include <skein/session/access.h>
 
 #include "family.h"
 
@@ -36,7 +37,8 @@ const CommandSpec& sentinel_container() {
 void sentinel_publish(Call& call) {
   if (call.arg(1) != sentinel::kHelloChannel)
     return call.reply.error("ERR Only HELLO messages are accepted by Sentinel instances.");
-  actions_of(call).carry_out(sentinel_of(call).on_hello(call.arg(2), call.now));
+  actions_of(call).carry_out(
+      sentinel_of(call).on_hello(call.arg(2), call.now, Access::has_shown_password(call.session)));
   call.reply.integer(1);
 }
 

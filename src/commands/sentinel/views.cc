@@ -6,6 +6,7 @@
 
 #include <skein/base/concat.h>
 #include <skein/base/text.h>
+#include <skein/session/session.h>
 
 #include "family.h"
 
@@ -36,13 +37,28 @@ void reply_instances(Call& call, const sentinel::Shard::Members& members) {
   }
 }
 
+// Blocks the call while a restarted Sentinel may not know the current primary. Another Sentinel is answered
+// at once, because its hello message may follow on the same connection.
+bool waits_for_hello(Call& call, const sentinel::Shard& shard) {
+  // An application may be named "sentinel-..." too, so the suffix counts as well.
+  const bool is_of_sentinel =
+      call.session.name.starts_with("sentinel-") && call.session.name.ends_with("-cmd");
+  if (!shard.awaits_hello(call.now.mono) || is_of_sentinel) return false;
+  call.suspend(SuspendReason::kPeerHello);
+  return true;
+}
+
 void masters(Call& call) {
   const auto& shards = listing_of(call).shards();
+  for (const auto& shard : shards) {
+    if (waits_for_hello(call, *shard)) return;
+  }
   call.reply.array(shards.size());
   for (const auto& shard : shards) reply_instance(call, *shard->primary);
 }
 void master(Call& call) {
-  if (const sentinel::Shard* shard = find_shard(call)) reply_instance(call, *shard->primary);
+  const sentinel::Shard* const shard = find_shard(call);
+  if (shard != nullptr && !waits_for_hello(call, *shard)) reply_instance(call, *shard->primary);
 }
 void sentinel_replicas(Call& call) {
   if (const sentinel::Shard* shard = find_shard(call)) reply_instances(call, shard->replicas);
@@ -54,6 +70,7 @@ void sentinels(Call& call) {
 void get_master_addr_by_name(Call& call) {
   const sentinel::Shard* const shard = listing_of(call).find(call.arg(2));
   if (shard == nullptr) return call.reply.null_array();
+  if (waits_for_hello(call, *shard)) return;
   const sentinel::Address& address = shard->current_address();
   call.reply.array(2);
   call.reply.bulk(listing_of(call).shown(address));

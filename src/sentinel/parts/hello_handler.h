@@ -22,13 +22,21 @@ class HelloHandler {
 
   // Any client that may publish on a monitored server can write a relayed message. Such a message changes the
   // primary only if a server's INFO confirms it, and so does the first message of an unknown Sentinel.
-  enum class Route : std::uint8_t { kRelayed, kDirect };
+  // kAnonymous is a direct message from a client that has not logged in.
+  enum class Route : std::uint8_t { kRelayed, kDirect, kAnonymous };
   void on_hello(std::string_view text, Route route);
+
+  // These functions maintain Shard::awaits_hello_until. Call the first at startup, and the second on each
+  // tick.
+  void begin_waits();
+  void end_overdue_waits();
 
  private:
   void note_duplicate_id(const Hello& hello);
   Instance* find_or_add(Shard& shard, const Hello& hello);
-  void follow(Shard& shard, const Instance& sentinel, const Hello& hello, bool is_trusted);
+  [[nodiscard]] bool would_expose_password(const Shard& shard, const Address& address) const;
+  void ask_for_confirmation(Shard& shard, const Address& address);
+  void follow(Shard& shard, const Instance& sentinel, const Hello& hello, Route route);
 
   State& state_;
   Links& links_;

@@ -66,6 +66,7 @@ void Components::add_periodic_tasks() {
   cron.add(kEveryTick, [this](MonoTime) {
     if (waiting.has(SuspendReason::kNoLease) || waiting.has(SuspendReason::kEpoch)) lease.update_clients();
     if (waiting.has(SuspendReason::kSeeds)) turns.resume_later(SuspendReason::kSeeds);
+    if (waiting.has(SuspendReason::kPeerHello)) turns.resume_later(SuspendReason::kPeerHello);
   });
   // Update the gates (the checks that refuse or block commands) and the systemd status last, because both
   // depend on state that the tasks above change.

@@ -237,7 +237,8 @@ bool ClientTurns::waits_for_node(const Client& client) {
          (call != nullptr &&
           (call->reason == SuspendReason::kNoLease || call->reason == SuspendReason::kReadLease ||
            call->reason == SuspendReason::kKeysInFlight || call->reason == SuspendReason::kSlotHandover ||
-           call->reason == SuspendReason::kRunsLong || call->reason == SuspendReason::kBusy));
+           call->reason == SuspendReason::kRunsLong || call->reason == SuspendReason::kBusy ||
+           call->reason == SuspendReason::kPeerHello));
 }
 
 // The requests that a client sent before it closed its side are executed and answered.

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <vector>
 
 #include <skein/sentinel/hello.h>
 #include <skein/sentinel/sentinel.h>
@@ -40,6 +41,73 @@ TEST(Hello, OfSentinelsWithoutEndAreNotAllKept) {
                                         i),
                             now);
   EXPECT_LE(sentinel.find("shop")->sentinels.size(), 250U);
+}
+
+// A Sentinel that has restarted with a primary at 10.0.0.1, a replica at 10.0.0.2 and one other Sentinel. No
+// server answers it.
+class RestartedSentinel : public testing::Test {
+ protected:
+  using Line = std::vector<std::string>;
+
+  static Now after(milliseconds time) { return {MonoTime{seconds{1000}} + time, {1'700'000'000'000}}; }
+  void start(std::vector<Line> lines) {
+    lines.insert(lines.begin(), {Line{"monitor", "shop", "10.0.0.1", "6379", "2"},
+                                 Line{"known-replica", "shop", "10.0.0.2", "6379"}});
+    for (const Line& line : lines)
+      ASSERT_TRUE(sentinel_.apply_line(line, [](const std::string&) { return true; }));
+    sentinel_.start(26379, after({}));
+  }
+  // Sends a direct hello message, and returns the primary's address afterwards.
+  std::string hear(const std::string& primary, int epoch, milliseconds time = {},
+                   bool has_logged_in = false) {
+    sentinel_.on_hello(fmt::format("10.0.1.2,26379,{},{},shop,{},6379,{}", peer_id_, epoch, primary, epoch),
+                       after(time), has_logged_in);
+    return sentinel_.find("shop")->current_address().host;
+  }
+  bool waits(milliseconds time) { return sentinel_.find("shop")->awaits_hello(after(time).mono); }
+
+  const std::string peer_id_ = std::string(40, 'a');
+  const Line peer_{"known-sentinel", "shop", "10.0.1.2", "26379", peer_id_};
+  const Line password_{"auth-pass", "shop", "secret"};
+  Sentinel sentinel_{Random(1), after({})};
+};
+
+TEST_F(RestartedSentinel, DoesNotWaitWithoutPeers) {
+  start({});
+  EXPECT_FALSE(waits({}));
+}
+
+TEST_F(RestartedSentinel, WaitsForAHelloForThreeSeconds) {
+  start({peer_});
+  EXPECT_TRUE(waits(milliseconds{2999}));
+  EXPECT_FALSE(waits(seconds{3}));
+  hear("10.0.0.1", 0);
+  EXPECT_FALSE(waits({}));
+}
+
+TEST_F(RestartedSentinel, KeepsWaitingAfterANewerHelloThatItCannotAdopt) {
+  start({peer_, password_});
+  EXPECT_EQ(hear("10.0.0.9", 1), "10.0.0.1");
+  EXPECT_TRUE(waits({}));
+  EXPECT_EQ(hear("10.0.0.2", 1), "10.0.0.2");
+  EXPECT_FALSE(waits({}));
+}
+
+TEST_F(RestartedSentinel, FollowsAnAnonymousHelloToAnUnknownServerOnlyIfNoServerAnswers) {
+  start({peer_, password_});
+  EXPECT_EQ(hear("10.0.0.2", 1, seconds{10}), "10.0.0.2");
+  EXPECT_EQ(hear("10.0.0.9", 2, seconds{10}), "10.0.0.2");
+  EXPECT_EQ(hear("10.0.0.9", 2, seconds{12}), "10.0.0.9");
+}
+
+TEST_F(RestartedSentinel, FollowsAPeerThatHasLoggedIn) {
+  start({peer_, password_});
+  EXPECT_EQ(hear("10.0.0.9", 1, {}, true), "10.0.0.9");
+}
+
+TEST_F(RestartedSentinel, FollowsAnAnonymousPeerIfTheServersHaveNoPassword) {
+  start({peer_});
+  EXPECT_EQ(hear("10.0.0.9", 1), "10.0.0.9");
 }
 
 }  // namespace
