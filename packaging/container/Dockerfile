@@ -21,8 +21,8 @@ COPY LICENSE packaging/THIRD-PARTY-LICENSES /usr/local/share/doc/skein/
 COPY --from=build /skein/build/hardened/LIBRARIES.txt /usr/local/share/doc/skein/LIBRARIES.txt
 RUN ln -s skein-server /usr/local/bin/redis-server && ln -s skein-server /usr/local/bin/redis-sentinel && \
     install -d -o skein -g skein /data
-# Who reaches a container's port is decided by what is published. A file or an option can say otherwise.
-ENV SKEIN_DEFAULTS="protected-mode no"
+# Without a password, protected mode then also admits private addresses, and in Kubernetes it is off.
+ENV SKEIN_IN_IMAGE="yes"
 VOLUME /data
 WORKDIR /data
 EXPOSE 6379

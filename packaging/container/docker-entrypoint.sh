@@ -5,15 +5,19 @@ case ${1:--} in
   -* | *.conf) set -- skein-server "$@" ;;
 esac
 
-# Other images take their password from these variables. Many compose files also pass one to --requirepass themselves.
-warn_of_ignored_password() {
-  [ -z "${SKEIN_PASSWORD:-}${SKEIN_PASSWORD_FILE:-}" ] || return 0
-  case " $* " in *" --requirepass "[!\ ]*) return 0 ;; esac
-  for name in ${REDIS_PASSWORD:+REDIS_PASSWORD} ${REDIS_PASSWORD_FILE:+REDIS_PASSWORD_FILE} \
-    ${VALKEY_PASSWORD:+VALKEY_PASSWORD} ${VALKEY_PASSWORD_FILE:+VALKEY_PASSWORD_FILE}; do
-    rule='********************************************************************************'
-    printf '%s\n' "$rule" "WARNING: $name is set, but Skein IGNORES it. Set SKEIN_${name#*_} instead." \
-      "Unless its configuration sets one, this server has NO PASSWORD," "and anyone who can reach its port has full access." "$rule" >&2
+# Other images take their password from these variables, and charts set them to "" or "null" for none. Those images
+# require no password from a Sentinel's clients. Many compose files pass the variable to --requirepass themselves.
+adopt_password_variable() {
+  [ -z "${SKEIN_PASSWORD+set}${SKEIN_PASSWORD_FILE+set}" ] || return 0
+  case ${1##*/} in *-sentinel) return 0 ;; esac
+  case " $* " in *" --sentinel "* | *" --requirepass "[!\ ]*) return 0 ;; esac
+  for variable in "REDIS_PASSWORD_FILE=${REDIS_PASSWORD_FILE:-}" "VALKEY_PASSWORD_FILE=${VALKEY_PASSWORD_FILE:-}" \
+    "REDIS_PASSWORD=${REDIS_PASSWORD:-}" "VALKEY_PASSWORD=${VALKEY_PASSWORD:-}"; do
+    case ${variable#*=} in '' | null) continue ;; esac
+    export "SKEIN_${variable#*_}"
+    variable=${variable%%=*}
+    echo "Using $variable as SKEIN_${variable#*_}. Unset it if clients do not send this password" >&2
+    return 0
   done
 }
 
@@ -30,7 +34,7 @@ read_password_as_root() {
 case ${1##*/} in
   skein-server | skein-sentinel | redis-server | redis-sentinel)
     umask 077
-    warn_of_ignored_password "$@"
+    adopt_password_variable "$@"
     if [ "$(id -u)" = 0 ]; then
       read_password_as_root
       # A folder that Docker makes for a volume belongs to root. No other working folder is touched.

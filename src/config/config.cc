@@ -191,6 +191,12 @@ Result<void> Config::set(const Directive& row, std::span<const std::string> word
   }
   if (!row.is(kManyWords) && words.size() != 1) return Error("wrong number of arguments");
 
+  // An explicit value ends the container image's default.
+  if (row.name == "protected-mode") {
+    auto result = assign(settings_, row, words, adding);
+    if (result) admit_private_addresses(false);
+    return result;
+  }
   // A refusal must leave what was there; checks come last, as a wrong type is the plainer reason.
   if (row.check == nullptr) return assign(settings_, row, words, adding);
   Settings changed = settings_;

@@ -442,6 +442,13 @@ Result<LoadedConfig> load_config(std::string_view file_text, const CommandLine& 
     const auto unsaved = loader.config().set("save", "");  // there are no data
     if (!port || !open || !unsaved) return Error("the defaults of Sentinel mode");
   }
+  if (command_line.platform != CommandLine::Platform::kHost) {
+    // Other containers have private addresses, but a pod may have a public one.
+    const bool is_protected = command_line.platform == CommandLine::Platform::kImage;
+    if (auto result = loader.config().set("protected-mode", is_protected ? "yes" : "no"); !result)
+      return result.error();
+    loader.config().admit_private_addresses(is_protected);
+  }
   if (auto result = loader.read_text(command_line.defaults, "SKEIN_DEFAULTS"); !result) return result.error();
   if (auto result = loader.set_default_password(command_line.password); !result) return result.error();
   loader.note_file(command_line.config_file, file_text);

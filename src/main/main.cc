@@ -118,6 +118,11 @@ int run_program(int argc, char** argv) {
   auto command_line = parse_command_line(words);
   if (!command_line) return fail_to_start(command_line.error().message());
   if (const char* const defaults = std::getenv("SKEIN_DEFAULTS")) command_line->defaults = defaults;
+  if (const char* const image = std::getenv("SKEIN_IN_IMAGE");
+      image != nullptr && std::string_view(image) == "yes") {
+    using enum CommandLine::Platform;
+    command_line->platform = std::getenv("KUBERNETES_SERVICE_HOST") != nullptr ? kImageInKubernetes : kImage;
+  }
   if (command_line->task != CommandLine::Task::kShowVersion &&
       command_line->task != CommandLine::Task::kShowHelp) {
     auto password = read_environment_password();

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/host_text.h>
 #include <skein/base/secrets.h>
 #include <skein/base/sha256.h>
 #include <skein/base/text.h>
@@ -63,6 +64,10 @@ Access::Access(const Settings& settings, const CommandTable& commands, Audit aud
       users_(default_user_alone(settings, commands)),
       guest_(std::make_shared<User>(
           User{.selectors = {Selector{}}, .name = std::string(kDefaultUserName), .digests = {}})) {}
+
+bool Access::is_protected_from(std::string_view address) const {
+  return is_protected_mode_active() && !(settings_.admits_private_addresses && is_private_address(address));
+}
 
 bool Access::is_open_to(const Session& session) const {
   return session.is_discovery() ? settings_.group_discovery_pass.empty() : is_open();
@@ -184,9 +189,11 @@ void Access::note(const Session& session, const RefusedCall& call, Now now) {
   const std::string_view object = object_of(call.verdict, call.command, call.arguments);
   const auto context = call.is_of_script ? AclLog::Context::kScript : refusal_context(session);
   add_refusal(session, {reason, context, object, session.user->name, {}}, now);
-  const std::string right = reason == Reason::kCommand
-                                ? "+" + call.command.name
-                                : fmt::format("access to the {} {}", name_of(reason), quoted_briefly(object));
+  std::string right = reason == Reason::kCommand
+                          ? "+" + call.command.name
+                          : fmt::format("access to the {} {}", name_of(reason), quoted_briefly(object));
+  if (reason == Reason::kChannel && lacks_right_to_hello(*session.user, call.command, call.arguments))
+    right += ", on which only users with +slaveof or +replicaof may publish";
   audit_("refused commands",
          fmt::format("Command {} from {} refused: the user {} lacks {}", call.command.name, session.address,
                      quoted_briefly(session.user->name), right));

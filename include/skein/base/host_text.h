@@ -29,6 +29,10 @@ inline constexpr std::size_t kMaxHostText = 45;
   return ip.starts_with("127.") || ip == "::1";
 }
 
+// Returns whether `ip` is a loopback, private, link-local or shared (100.64.0.0/10) address, which the
+// Internet does not route. It may be followed by a port, as in "10.0.0.1:80" or "[fd00::1]:80".
+[[nodiscard]] bool is_private_address(std::string_view ip);
+
 // What a node may announce as its address, and others write into their files, replies and commands: an IP
 // address, or a name of letters, digits, hyphens, underscores and dots. A text that only looks like an
 // address is no name: it was one before it was damaged.

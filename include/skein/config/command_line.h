@@ -40,7 +40,10 @@ struct CommandLine {
     kResize,
     kTestMemory
   };
+  // Where the process runs, which decides the default of `protected-mode`.
+  enum class Platform : std::uint8_t { kHost, kImage, kImageInKubernetes };
   Task task = Task::kServe;
+  Platform platform = Platform::kHost;
   std::string help;                // the text to print for kShowHelp
   std::string config_file;         // empty: none given
   bool config_from_stdin = false;  // "-" was the first or last word

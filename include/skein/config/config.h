@@ -56,6 +56,8 @@ class Config {
 
   // Back to values taken earlier from settings().
   void restore(const Settings& settings) { settings_ = settings; }
+  // Sets Settings::admits_private_addresses, which set() clears when it is given `protected-mode`.
+  void admit_private_addresses(bool admits) { settings_.admits_private_addresses = admits; }
 
  private:
   Settings settings_;

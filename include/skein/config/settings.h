@@ -131,6 +131,9 @@ struct NetworkSettings {
   std::string unixsocket;
   std::uint32_t unixsocketperm{};
   bool protected_mode{};
+  // This is not a directive. In the container image, protected mode also admits private addresses, until
+  // `protected-mode` is set explicitly.
+  bool admits_private_addresses{};
   seconds timeout{};
   seconds tcp_keepalive{};
   std::uint32_t maxclients{};

@@ -57,6 +57,9 @@ class Access {
   [[nodiscard]] bool is_protected_mode_active() const {
     return settings_.protected_mode && !asks_for_password();
   }
+  // Returns whether it rejects a client from another host with this IP address, which a port may follow. In
+  // the container image, it admits private addresses.
+  [[nodiscard]] bool is_protected_from(std::string_view address) const;
 
   // Assigns the default user to a new or RESET client. The client must still authenticate, unless that user
   // is enabled and has `nopass`.

@@ -80,7 +80,7 @@ bool HttpEndpoints::is_own_host(std::string_view host) const {
 std::optional<HttpResponse> HttpEndpoints::authorize(const HttpRequest& request, const HttpPeer& peer,
                                                      std::span<const std::string_view> command) {
   Access& access = parts_.access;
-  if (access.is_protected_mode_active() && !peer.is_local)
+  if (!peer.is_local && access.is_protected_from(peer.address))
     return HttpResponse{"403 Forbidden",
                         "protected-mode refuses other hosts until the default user has a password\n"};
   const MonoTime now = read_boot_clock();

@@ -171,9 +171,13 @@ void ClientAcceptor::admit(Accepted accepted, bool is_discovery,
                                                  : fmt::format("-{}\r\n", errors::kTooManyClients));
     return;
   }
-  if (parts_.access.is_protected_mode_active() && !accepted.local) {
+  if (!accepted.local && parts_.access.is_protected_from(accepted.address)) {
     ++connections_rejected_;
-    ++protected_refusals_;
+    if (++protected_refusals_ == 1 && settings.admits_private_addresses) {
+      parts_.log.warning(fmt::format(
+          "Refused the client {}, because it has a public address and no password is set. Set SKEIN_PASSWORD, or pass --protected-mode no if only trusted hosts can reach this port",
+          accepted.address));
+    }
     refuse(accepted, kProtectedMode);
     return;
   }

@@ -65,6 +65,9 @@ Result<ReloadReport> SettingEffects::apply_files(bool may_set_protected) {
   if (const auto failure = apply_or_undo(parts_.config, std::get<SettingsChange>(outcome)))
     return Error(failure->reason).within(failure->directive->name);
 
+  // In the container image, adding or removing `protected-mode yes` has an effect but changes no value.
+  if (read.admits_private_addresses != as_read_.config->admits_private_addresses)
+    parts_.config.admit_private_addresses(read.admits_private_addresses);
   as_read_.config = std::move(plan.next_as_read);
   as_read_.pending = std::move(plan.pending);
   as_read_.files = loaded->files;

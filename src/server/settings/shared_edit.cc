@@ -213,7 +213,7 @@ class SharedEditor {
 
   [[nodiscard]] bool is_protected() const {
     const auto user = find_user(kDefaultUserName);
-    return config_->protected_mode && user && user->takes_any_password;
+    return config_->protected_mode && !config_->admits_private_addresses && user && user->takes_any_password;
   }
 
   // A fault that exists already does not block a change of other names.

@@ -61,5 +61,19 @@ TEST_F(AccessTest, EachGuardedThingHasItsOwnDirective) {
   EXPECT_FALSE(access_.allows(session_, Guarded::kProtectedSettings));
 }
 
+TEST_F(AccessTest, TheImageAdmitsOnlyPrivateAddressesWithoutAPassword) {
+  settings_.protected_mode = true;
+  EXPECT_TRUE(access_.is_protected_from("10.0.0.1:80"));
+  settings_.admits_private_addresses = true;
+  for (const char* address : {"10.0.0.1", "172.16.0.1:80", "172.31.255.255:80", "192.168.0.1:80",
+                              "169.254.0.1:80", "100.64.0.1:80", "100.127.0.1:80", "127.0.0.2:80", "::1",
+                              "fd00::1", "[fc00::1]:80", "[fe80::1%eth0]:80", "[::ffff:10.0.0.1]:80"})
+    EXPECT_FALSE(access_.is_protected_from(address)) << address;
+  for (const char* address :
+       {"11.0.0.1:80", "172.15.0.1:80", "172.32.0.1:80", "192.169.0.1:80", "100.63.0.1:80", "100.128.0.1:80",
+        "[2001:db8::1]:80", "[::ffff:198.51.100.7]:80", "?:0", "[", ""})
+    EXPECT_TRUE(access_.is_protected_from(address)) << address;
+}
+
 }  // namespace
 }  // namespace skein
