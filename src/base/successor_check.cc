@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include <skein/base/hmac.h>
+
 namespace skein {
 
 namespace {
@@ -48,6 +50,11 @@ std::optional<SuccessorReport> SuccessorReport::parse(std::string_view text) {
   words >> report.maxmemory >> report.used_memory >> report.can_write >> report.is_forbidden >>
       report.would_restart;
   return words ? std::optional(report) : std::nullopt;
+}
+
+std::string prove_listener(std::string_view key, std::string_view nonce) {
+  const Hmac::Sum sum = Hmac(key).of({nonce});
+  return {sum.begin(), sum.end()};
 }
 
 Obstacle check_successor(const SuccessorFacts& facts) {

@@ -154,6 +154,9 @@ void PrimaryLinkMachine::introduce(bool logs_in, Effects& effects) {
                                         fmt::format("{}", settings_.listening_port)};
   if (settings_.may_be_promoted)
     introduction.insert(introduction.end(), {"capa", std::string(wire_words::kSuccessorCheck)});
+  if (settings_.may_be_promoted && !settings_.listener_key.empty())
+    introduction.insert(introduction.end(),
+                        {"capa", std::string(wire_words::kListenerKeyIs) + settings_.listener_key});
   request_text::append(bytes, introduction);
   open.push_back(Question::kPort);
   if (!settings_.announced_ip.empty()) {

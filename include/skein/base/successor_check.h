@@ -3,6 +3,7 @@
 // See docs/internals/successors.md.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -46,6 +47,12 @@ struct SuccessorReport {
   // Ignores extra fields.
   [[nodiscard]] static std::optional<SuccessorReport> parse(std::string_view text);
 };
+
+// A replica may announce a port that belongs to another service, which must not get the primary's password.
+// Each replica therefore sends a random key on its replication link. Before the primary logs in, the listener
+// must return this function's result for a nonce.
+[[nodiscard]] std::string prove_listener(std::string_view key, std::string_view nonce);
+inline constexpr std::size_t kListenerKeyDigits = 32;  // Nonces have the same length.
 
 struct SuccessorFacts {
   // The result of the primary's attempt to log in to the replica, as it would have to after a failover.

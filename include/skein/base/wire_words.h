@@ -40,6 +40,10 @@ inline constexpr std::string_view kNodeIs = "node=";  // The replica's own clust
 inline constexpr std::string_view kIdOffsetCapability = "id-offset";
 // A replica with this capability answers the REPLCONF option of the same name with a SuccessorReport.
 inline constexpr std::string_view kSuccessorCheck = "successor-check";
+// A replica sends its listener key after this prefix. See prove_listener().
+inline constexpr std::string_view kListenerKeyIs = "listener-key=";
+// `HELLO 2 listener-proof <nonce>` returns the result of prove_listener(), and needs no login.
+inline constexpr std::string_view kListenerProof = "listener-proof";
 // A primary sends its slot migration marks to its replicas after this prefix.
 inline constexpr std::string_view kMigrationMarksAre = "slot-migration=";
 // A synchronous primary with several replicas sends its commit offset after this prefix.

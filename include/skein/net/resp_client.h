@@ -65,7 +65,7 @@ class RespClient : public std::enable_shared_from_this<RespClient> {
   // connection. Zero, the default, means no limit.
   void set_timeout(milliseconds timeout) { timeout_ = timeout; }
   // Queues AUTH, unless `password` is empty. The owner does not see the reply, and a refusal makes the
-  // connection fail. Requires read_replies(), and must come before other output.
+  // connection fail. Requires read_replies(), and that no reply is outstanding.
   void log_in(const std::string& user, const std::string& password);
   void connect(const std::string& host, std::uint16_t port, const DialWay& way);
   // Changes who receives the callbacks. Null detaches the client: it stops reading but stays connected.

@@ -80,6 +80,7 @@ class PrimaryLinkMachine {
     bool may_be_promoted = true;       // Otherwise the primary need not check this replica.
     // The password is this node's requirepass, which is not sent to a primary that answers PING without it.
     bool is_password_implied = false;
+    std::string listener_key{};  // See prove_listener().
   };
   // The place in a history that this node holds, and wants to go on from.
   struct Place {

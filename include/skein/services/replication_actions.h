@@ -73,6 +73,7 @@ struct ReplicationFacts {
     bool is_checkable = false;
     NodeId node{};  // Its cluster node ID, if it has sent one.
     MonoTime acknowledged_at{};
+    std::string listener_key{};  // See prove_listener().
   };
   std::vector<Replica> replicas;
   std::uint64_t good_replicas = 0;  // min_slaves_good_slaves
@@ -134,6 +135,8 @@ class ReplicationActions {
   virtual void on_acknowledged(Session& session, ReplOffset offset, std::optional<ReplOffset> aof) = 0;
   // REPLCONF GETACK from our primary: answer it, once what came before has been executed.
   virtual void acknowledge_to_primary() = 0;
+  // Returns the key that this node sends to its primaries for prove_listener(), or "" if it has none.
+  [[nodiscard]] virtual std::string_view listener_key() const { return {}; }
 
   // Our primary's stream tells its oldest-peer, which is to hold here after a promotion.
   virtual void on_primary_oldest_peer(PeerAge) {}

@@ -25,6 +25,7 @@ struct ReplicaSession {
   // By REPLCONF, before PSYNC.
   std::uint16_t listening_port = 0;
   std::string announced_ip;  // empty: as it connects
+  std::string listener_key;  // capa listener-key=; empty if the replica has sent none
   bool capable_of_eof = false;
   bool capable_of_psync2 = false;
   bool rdb_only = false;   // a tool that wants a snapshot and no stream

@@ -1,4 +1,5 @@
 // AUTH and HELLO: who a connection is and how it speaks.
+#include <skein/base/successor_check.h>
 #include <skein/base/text.h>
 #include <skein/base/wire_words.h>
 #include <skein/command/handling/module_list.h>
@@ -150,6 +151,10 @@ void describe_server(Call& call) {
 
 void hello(Call& call) {
   keep_secrets(call);
+  if (call.size() == 4 && call.is_word(2, wire_words::kListenerProof)) {
+    if (const std::string_view key = services_of(call).replication.listener_key(); !key.empty())
+      return call.reply.bulk(prove_listener(key, call.arg(3).substr(0, kListenerKeyDigits)));
+  }
   std::int64_t version = 0;
   if (call.size() > 1) {
     const auto wanted = call.integer(1, "ERR Protocol version is not an integer or out of range");

@@ -4,6 +4,7 @@
 
 #include <skein/acl/verdict.h>
 #include <skein/base/host_text.h>
+#include <skein/base/successor_check.h>
 #include <skein/base/text.h>
 #include <skein/base/wire_words.h>
 #include <skein/command/handling/blocking.h>
@@ -72,6 +73,9 @@ Option read_capability(Call& call, std::size_t at) {
   if (call.is_word(at, "psync2")) introduced(call).capable_of_psync2 = true;
   if (call.is_word(at, wire_words::kSkeinCapability)) introduced(call).is_skein = true;
   if (call.is_word(at, wire_words::kSuccessorCheck)) introduced(call).is_checkable = true;
+  if (call.arg(at).starts_with(wire_words::kListenerKeyIs))
+    introduced(call).listener_key =
+        call.arg(at).substr(wire_words::kListenerKeyIs.size(), kListenerKeyDigits);
   if (call.is_word(at, wire_words::kIdOffsetCapability)) introduced(call).wants_id_offset = true;
   if (call.arg(at).starts_with(wire_words::kSourceIs))
     introduced(call).source =

@@ -360,6 +360,8 @@ ReplOffset Replication::ask_for_last_acknowledgements() {
 
 void Replication::acknowledge_to_primary() { link_->acknowledge(); }
 
+std::string_view Replication::listener_key() const { return link_->listener_key(); }
+
 std::uint64_t Replication::acknowledged_by(const Session& session) {
   return replicas_.acknowledged_by(session.written);
 }

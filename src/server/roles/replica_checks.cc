@@ -7,6 +7,7 @@
 #include <asio/post.hpp>
 
 #include <skein/base/clock.h>
+#include <skein/base/secrets.h>
 #include <skein/base/wire_words.h>
 #include <skein/doctor/condition.h>
 #include <skein/server/cluster/cluster_runner.h>
@@ -52,16 +53,37 @@ ReplicaChecks::Check::~Check() {
   if (control != nullptr) control->cancel();
 }
 
+void ReplicaChecks::Check::ask_for_report(bool logs_in) {
+  const Settings& settings = checks.parts_.settings;
+  if (logs_in) client->log_in(settings.masteruser, settings.effective_masterauth());
+  client->send_command({"REPLCONF", std::string(wire_words::kSuccessorCheck), "1"});
+}
+
+void ReplicaChecks::Check::on_proof(const Reply& reply) {
+  if (reply.is_text(prove_listener(replica.listener_key, std::exchange(nonce, {}))))
+    return ask_for_report(true);
+  // The replica itself may give such an error, because of protected mode, maxclients or a renamed HELLO.
+  if (reply.kind == Reply::Kind::kError && !reply.text.starts_with("ERR Syntax error"))
+    return conclude(reply.text.starts_with("DENIED") ? Contact::kRefused : Contact::kPossible);
+  // Another server has the announced address, or the replica has just restarted.
+  suspicion = Contact::kNoConnection;
+}
+
 void ReplicaChecks::Check::on_socket_reply(const Reply& reply) {
+  if (suspicion) return;
+  if (!nonce.empty()) return on_proof(reply);
   const bool is_error = reply.kind == Reply::Kind::kError;
   if (!is_error) facts.report = SuccessorReport::parse(reply.text);
-  conclude(is_error && is_login_refusal(reply.text) ? Contact::kRefused : Contact::kPossible);
+  const bool is_refused =
+      withholds_password ? reply.text.starts_with("DENIED") : is_login_refusal(reply.text);
+  conclude(is_error && is_refused ? Contact::kRefused : Contact::kPossible);
 }
 
 void ReplicaChecks::Check::on_socket_down(const std::string& why) {
   using enum RespClient::Failure;
   const RespClient::Failure failure = client->failure().value_or(kRead);
   if (failure == kLogin) return conclude(is_login_refusal(why) ? Contact::kRefused : Contact::kPossible);
+  if (suspicion) return;
   suspicion = failure == kResolve || failure == kConnect ? Contact::kNoConnection : Contact::kNoHandshake;
 }
 
@@ -107,8 +129,15 @@ void ReplicaChecks::start(Check& check, MonoTime now) const {
   if (check.client != nullptr) check.client->close();
   check.client = std::make_shared<RespClient>(parts_.loop.get_executor(), &check);
   check.client->read_replies(RespClient::kReadSize, 0);
-  check.client->log_in(settings.masteruser, settings.effective_masterauth());
-  check.client->send_command({"REPLCONF", std::string(wire_words::kSuccessorCheck), "1"});
+  const bool has_password = !settings.effective_masterauth().empty();
+  const bool asks_for_proof = has_password && !check.replica.listener_key.empty();
+  check.nonce = asks_for_proof ? secret_hex(kListenerKeyDigits).value_or("") : "";
+  check.withholds_password = has_password && check.nonce.empty();
+  if (check.nonce.empty()) {
+    check.ask_for_report(false);
+  } else {
+    check.client->send_command({"HELLO", "2", std::string(wire_words::kListenerProof), check.nonce});
+  }
   check.client->connect(host, port,
                         {.source = settings.bind_source_addr, .uses_tls = settings.tls_replication});
 }

@@ -1,5 +1,6 @@
 // Lets a primary find out whether its replicas could take over. It connects to each replica's client port and
 // logs in, as it would have to after a failover, and asks for a SuccessorReport. check_successor() decides.
+// The password is sent only after the listener has proved that it is the replica (see prove_listener()).
 //
 // Only a primary in a cluster, in a group or under Sentinel checks its replicas, and only those that offer
 // it.
@@ -59,6 +60,8 @@ class ReplicaChecks {
 
     void on_socket_reply(const Reply& reply) override;
     void on_socket_down(const std::string& why) override;
+    void on_proof(const Reply& reply);
+    void ask_for_report(bool logs_in);
     void conclude(std::optional<SuccessorFacts::Contact> contact);
 
     ReplicaChecks& checks;
@@ -68,6 +71,8 @@ class ReplicaChecks {
     MonoTime due_at{};
     MonoTime started_at{};
     std::shared_ptr<RespClient> client;  // It is set while the check runs.
+    std::string nonce;                   // It is set until the listener has answered it.
+    bool withholds_password = false;     // The replica cannot give a proof, so the login is not checked.
     // A failure that counts only if the replica turns out to have been running.
     std::optional<SuccessorFacts::Contact> suspicion;
     // A connection to a third node. If that fails too, the fault is on this node's side.

@@ -101,6 +101,7 @@ class PrimaryLink final : public std::enable_shared_from_this<PrimaryLink>, publ
   }  // asked for, or under way
   [[nodiscard]] const std::string& host() const { return host_; }
   [[nodiscard]] std::uint16_t port() const { return port_; }
+  [[nodiscard]] const std::string& listener_key() const { return listener_key_; }
   // FAILOVER: the next PSYNC to this primary carries the word. Whether it then continues or
   // sends a full sync, it has become a primary.
   void ask_to_take_over();
@@ -199,6 +200,7 @@ class PrimaryLink final : public std::enable_shared_from_this<PrimaryLink>, publ
 
   Parts parts_;
   Owner& owner_;
+  const std::string listener_key_;  // See prove_listener().
   PrimaryLinkMachine link_;
   PrimaryCalls stream_;
   std::string host_;

@@ -77,6 +77,7 @@ class Replication final : public ReplicationActions,
   void serve_replica(Session& session, const SyncRequest& request) override;
   void on_acknowledged(Session& session, ReplOffset offset, std::optional<ReplOffset> aof) override;
   void acknowledge_to_primary() override;
+  [[nodiscard]] std::string_view listener_key() const override;
   void on_primary_oldest_peer(PeerAge age) override { primary_oldest_peer_ = age; }
   void on_primary_module_peers(std::string_view text) override;
   void on_primary_commit_offset(std::optional<ReplOffset> offset) override;

@@ -400,7 +400,8 @@ void Replicas::fill(ReplicationFacts& facts, Now now) const {
          .has_data_set = replica.has_data_set(),
          .is_checkable = replica.is_checkable,
          .node = replica.node,
-         .acknowledged_at = replica.acknowledged_at});
+         .acknowledged_at = replica.acknowledged_at,
+         .listener_key = replica.listener_key});
     facts.replicas_memory +=
         sizeof(Session) + sizeof(Client) + follower->session.peer()->input_figures().memory;
     if (follower->payload) facts.replicas_memory += follower->payload->behind();

@@ -8,6 +8,8 @@
 
 #include <skein/base/clock.h>
 #include <skein/base/random.h>
+#include <skein/base/secrets.h>
+#include <skein/base/successor_check.h>
 #include <skein/base/text.h>
 #include <skein/base/wire_words.h>
 #include <skein/config/config.h>
@@ -34,6 +36,7 @@ std::string name_of(const std::string& host, std::uint16_t port) { return fmt::f
 PrimaryLink::PrimaryLink(Parts parts, Owner& owner)
     : parts_(parts),
       owner_(owner),
+      listener_key_(secret_hex(kListenerKeyDigits).value_or("")),
       link_(settings_of_link()),
       stream_({.settings = parts.config.settings(),
                .keyspace = parts.keyspace,
@@ -55,7 +58,8 @@ PrimaryLinkMachine::Settings PrimaryLink::settings_of_link() const {
           .announced_ip = settings.replica_announce_ip,
           .timeout = as_timeout(settings.repl_timeout),
           .may_be_promoted = settings.is_on_bus() || settings.replica_priority != 0,
-          .is_password_implied = settings.masterauth_follows_requirepass()};
+          .is_password_implied = settings.masterauth_follows_requirepass(),
+          .listener_key = listener_key_};
 }
 
 // Outside a cluster the port is the operator's to name, so the link stays until he has.

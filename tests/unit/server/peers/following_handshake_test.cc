@@ -8,6 +8,7 @@ namespace {
 
 class CallingAPrimary : public WiredTest {
  protected:
+  std::string key() const { return std::string(node_->replication.listener_key()); }
   Wire& be_called() {
     EXPECT_EQ(run("REPLICAOF " + primary_port_.words()), "+OK");
     Wire& link = accept(primary_port_);
@@ -21,9 +22,9 @@ TEST_F(CallingAPrimary, EachStepWaitsForTheAnswerAndPsyncOffersTheOwnHistory) {
   Wire& link = be_called();
   EXPECT_TRUE(link.is_quiet());
   link.write("+PONG\r\n");
-  EXPECT_EQ(
-      link.next(3),
-      "REPLCONF listening-port 7010 capa successor-check; REPLCONF capa eof capa psync2 capa skein capa modules=json,bloom; REPLCONF version 9.0.0");
+  EXPECT_EQ(link.next(3),
+            "REPLCONF listening-port 7010 capa successor-check capa listener-key=" + key() +
+                "; REPLCONF capa eof capa psync2 capa skein capa modules=json,bloom; REPLCONF version 9.0.0");
   link.write("+OK\r\n+OK\r\n");
   EXPECT_TRUE(link.is_quiet());
   link.write("+OK\r\n");
@@ -37,9 +38,9 @@ TEST_F(CallingAPrimary, CredentialsAndTheAnnouncedAddressComeFromTheSettings) {
         {"replica-announce-port", "7011"}});
   Wire& link = be_called();
   link.write("-NOAUTH Authentication required.\r\n");
-  EXPECT_EQ(
-      link.next(3),
-      "AUTH copier secret; REPLCONF listening-port 7011 capa successor-check; REPLCONF ip-address replica.invalid");
+  EXPECT_EQ(link.next(3),
+            "AUTH copier secret; REPLCONF listening-port 7011 capa successor-check capa listener-key=" +
+                key() + "; REPLCONF ip-address replica.invalid");
 }
 
 TEST_F(CallingAPrimary, APasswordThatWasCorrectedIsUsedByTheNextCall) {
