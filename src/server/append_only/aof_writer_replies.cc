@@ -52,8 +52,15 @@ void AofWriter::check_timeouts(MonoTime now) {
     return running != nullptr && running->is_overdue(now) && !wait_for(running, AofJob::kTimeout);
   };
   const bool answers = !is_stuck(write_) && !is_stuck(sync_);
-  if (!answers && (!owner_.follows_primary() || waiting() > kMaxBuffered))
+  if (!answers && (!owner_.follows_primary() || waiting() > kMaxBuffered)) {
+    // No write has failed, so this is the end of a slow fsync's wait, after which only `always` holds
+    // replies.
+    if (error_.empty() && !is_always()) {
+      acks_.acknowledge(end_of_stream());
+      parts_.turns.on_committed(Commit::kDurable, acks_.acked());
+    }
     fail(timeout_error(AofJob::kTimeout));
+  }
   if (!error_.empty() || (is_always() && !answers))
     parts_.turns.drop_uncommitted(now - UnwrittenAcks::kLongestWait);
 }
