@@ -269,7 +269,8 @@ Result<void> read_replicaof(Settings& settings, std::span<const std::string> wor
     settings.replicaof = {};
     return {};
   }
-  if (!is_host_text(words[0])) return Error("Invalid master host");
+  // A URL is refused, because its password would be logged at each attempt to connect.
+  if (!is_host_text(words[0]) || words[0].contains('@')) return Error("Invalid master host");
   const auto port = parse_lenient(words[1]);
   if (words[1].empty() || !port || *port < 0 || *port > 65535) return Error("Invalid master port");
   settings.replicaof = {words[0], static_cast<std::uint16_t>(*port)};

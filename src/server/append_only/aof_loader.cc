@@ -8,6 +8,7 @@
 #include <asio/post.hpp>
 
 #include <skein/base/clock.h>
+#include <skein/base/text.h>
 #include <skein/persist/rdb_loader.h>
 #include <skein/server/append_only/changed_files.h>
 #include <skein/server/log/log.h>
@@ -203,7 +204,7 @@ Error AofLoader::refuse_file(const File& file, std::string_view why) const {
           ? fmt::format(
                 ". Run 'skein-check-aof --fix {}' to repair it. The tool backs up "
                 "the file and keeps everything before the first unreadable command. Later writes are lost",
-                manifest_)
+                shell_quote(manifest_))
           : ""));
 }
 
@@ -283,7 +284,7 @@ Result<void> AofLoader::cut(const File& file, std::uint64_t whole) const {
   if (!parts_.settings.aof_load_truncated) {
     return refuse(fmt::format(
         ". To truncate it at that offset, set 'aof-load-truncated yes' or run 'skein-check-aof --fix {}'",
-        manifest_));
+        shell_quote(manifest_)));
   }
   // Save the truncated bytes in a .torn file only if they seem to contain more than one command. For example,
   // a hand-edited length prefix can make all later commands look like one incomplete command.

@@ -8,8 +8,13 @@
 
 namespace skein {
 
-void SentinelConnection::open(const std::string& host, std::uint16_t port, const Settings& settings) {
-  client_->connect(host, port, {.source = settings.bind_source_addr, .uses_tls = settings.tls_replication});
+void SentinelConnection::open(const std::string& host, std::uint16_t port, const Settings& settings,
+                              const std::string& name) {
+  // `tls-verify-host yes` checks the IP address, which existing certificates are issued for.
+  client_->connect(host, port,
+                   {.source = settings.bind_source_addr,
+                    .uses_tls = settings.tls_replication,
+                    .tls_name = settings.tls_verify_host == TlsVerifyHost::kAuto ? name : ""});
 }
 
 void SentinelConnection::send(std::vector<std::string> command) {

@@ -146,14 +146,17 @@ void SentinelRunner::open(const sentinel::Open& open) {
   hooks.on_reply = [this, key](const Reply& reply) {
     carry_out(sentinel_.on_reply(key.first, key.second, reply, read_clocks()));
   };
-  hooks.on_closed = [this, key](const std::string& /*why*/) {
+  hooks.on_closed = [this, key, host = open.to.host](const std::string& why) {
+    if (why.contains("tls-verify-host"))
+      log_.rate_limited("refused certificates", LogLevel::kWarning,
+                        fmt::format("Cannot connect to {}: {}", host, why));
     connections_.erase(key);
     carry_out(sentinel_.on_closed(key.first, key.second, read_clocks()));
   };
   const auto connection = std::make_shared<SentinelConnection>(loop_.get_executor(), std::move(hooks));
   connections_[key] = connection;
   connection->open(open.to.ip.empty() ? open.to.host : open.to.ip, static_cast<std::uint16_t>(open.to.port),
-                   settings_);
+                   settings_, open.to.host);
 }
 
 void SentinelRunner::close(const Key& key) {

@@ -28,7 +28,9 @@ class SentinelConnection final : public std::enable_shared_from_this<SentinelCon
   }
   ~SentinelConnection() override { close(); }
 
-  void open(const std::string& host, std::uint16_t port, const Settings& settings);
+  // `name` is the host name that was resolved to `host`, if there is one.
+  void open(const std::string& host, std::uint16_t port, const Settings& settings,
+            const std::string& name = {});
   // Sends a command, or queues it until the connection is established and the local address is known.
   void send(std::vector<std::string> command);
   void close() { client_->close(); }
