@@ -38,4 +38,15 @@ Hmac::Sum Hmac::of(std::initializer_list<std::string_view> pieces) const {
   return sum;
 }
 
+Hmac::Sum pbkdf2_sha256(std::string_view password, std::string_view salt, int iterations) {
+  Hmac::Sum key;
+  const int done =
+      PKCS5_PBKDF2_HMAC(password.data(), static_cast<int>(password.size()),
+                        reinterpret_cast<const unsigned char*>(salt.data()), static_cast<int>(salt.size()),
+                        iterations, EVP_sha256(), static_cast<int>(key.size()),
+                        reinterpret_cast<unsigned char*>(key.data()));
+  SKEIN_ASSERT(done == 1);
+  return key;
+}
+
 }  // namespace skein

@@ -95,6 +95,7 @@ class Loader {
     loaded_.warnings.insert(loaded_.warnings.end(), counting.warnings.begin(), counting.warnings.end());
     if (auto result = read_user_file(); !result) return result.error();
     if (auto result = read_group(); !result) return result.error();
+    imply_tls_cluster();
     if (loaded_.config->cluster_enabled && !loaded_.config->replicaof.host.empty()) {
       return config_error(set_at_[&directive("replicaof")], "replicaof",
                           "replicaof directive not allowed in cluster mode");
@@ -283,6 +284,21 @@ class Loader {
     const auto found = find_group_contradiction(config);
     if (!found) return {};
     return config_error(set_at_[&directive(found->directive)], found->directive, found->reason);
+  }
+
+  // A node that uses only TLS for clients and replication also uses it on the bus, if it can. It still
+  // accepts plaintext links, because older nodes with the same configuration open those.
+  void imply_tls_cluster() {
+    Config& config = loaded_.config;
+    const bool is_tls_only = config->port == 0 && config->tls_port != 0 && config->tls_replication;
+    if (!config->is_on_bus() || !is_tls_only || set_at_.contains(&directive("tls-cluster"))) return;
+    if (config->tls_ca_cert_file.empty() && config->tls_ca_cert_dir.empty()) return;
+    const std::string& certificate =
+        config->tls_client_cert_file.empty() ? config->tls_cert_file : config->tls_client_cert_file;
+    if (!files_.is_client_certificate(certificate)) return;
+    config.imply_tls_cluster();
+    if (!set_at_.contains(&directive("tls-cluster-accept-plain")))
+      (void)config.set("tls-cluster-accept-plain", "yes");
   }
 
   Result<void> read_bus_protection() {

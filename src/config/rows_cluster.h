@@ -320,7 +320,9 @@ inline constexpr std::array kTlsRows{
     integer<&S::tls_port>("tls-port", "0", 0, kPortMax).local().acts(SettingAction::kListen),
     /// Allows `tls-port` to equal `port`, which then accepts both TLS and plaintext clients. Skein only.
     boolean<&S::tls_share_port>("tls-share-port", "no").local().acts(SettingAction::kListen),
-    /// Uses TLS on the cluster bus.
+    /// Uses TLS on the cluster bus. If unset, it and `tls-cluster-accept-plain` are `yes` on a node that
+    /// starts with `port 0`, `tls-replication yes`, a CA and a certificate that permits client
+    /// authentication.
     of_certificates(boolean<&S::tls_cluster>("tls-cluster", "no")),
     /// Also accepts plaintext cluster bus links, so that a running cluster can move to TLS. Skein only.
     boolean<&S::tls_cluster_accept_plain>("tls-cluster-accept-plain", "no").local(),

@@ -116,14 +116,15 @@ std::optional<Problem> shut_out(const NodeCondition& node) {
   if (!is_shut_out(node)) return std::nullopt;
   return describe_refusals(
       node, "most nodes are reachable but reject this node's cluster bus connections: ",
-      "give this node the same cluster-secret, tls-cluster and CA as the others. Do this before following "
+      "give this node the same password, cluster-secret, tls-cluster and CA as the others. Do this before following "
       "any advice about unreachable nodes");
 }
 
 std::optional<Problem> call_refused(const NodeCondition& node) {
   if (node.refused_links.empty() || is_shut_out(node)) return std::nullopt;
-  return describe_refusals(node, "these bus ports are reachable, but TLS or authentication fails: ",
-                           "give these nodes the same cluster-secret, tls-cluster and CA as the others");
+  return describe_refusals(
+      node, "these bus ports are reachable, but TLS or authentication fails: ",
+      "give these nodes the same password, cluster-secret, tls-cluster and CA as the others");
 }
 
 std::string name_members(const NodeCondition::BusSecret& secret, bool (*is_meant)(const Member&)) {
@@ -183,10 +184,28 @@ std::optional<Problem> secret_in_rotation(const NodeCondition& node) {
 }
 
 std::optional<Problem> open_bus(const NodeCondition& node) {
-  if (!node.has_open_bus) return std::nullopt;
+  if (!node.open_bus) return std::nullopt;
+  using enum NodeCondition::OpenBus::Cause;
+  switch (node.open_bus->cause) {
+    case kNoMasterauth: break;
+    case kAcceptMode:
+      return Problem{"cluster-secret-mode is accept, so nodes without the password can join",
+                     "CONFIG SET cluster-secret-mode require once all nodes have joined"};
+    case kNewNode:
+      return Problem{
+          "this node has no peers, keys or seeds, so any node that reaches its bus port can join it",
+          "add it to its cluster, which closes the bus, or set cluster-secret"};
+    case kUnsignedMembers:
+      return Problem{
+          fmt::format(
+              "anyone who knows the node ID of {} can use it on the cluster bus, because no packets of that "
+              "ID are signed with this node's password",
+              list_some(node.open_bus->members)),
+          "run this release of Skein with the same masterauth or requirepass on every node, or use tls-cluster"};
+  }
   return Problem{
       "clients need a password, but the cluster bus has no authentication: anyone who reaches its port can join and displace a primary",
-      "on every node, set cluster-secret-mode accept and the same cluster-secret; when all have it, set cluster-secret-mode require"};
+      "set the same masterauth on every node. Or, on every node, set cluster-secret-mode accept and the same cluster-secret; when all have it, set cluster-secret-mode require"};
 }
 
 std::optional<Problem> bound_to_loopback(const NodeCondition& node) {

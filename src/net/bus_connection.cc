@@ -60,9 +60,10 @@ void BusLink::connect(const std::string& host, std::uint16_t port, const std::st
   fail_after(settings.connect_timeout);
   place_ = LoopStream::End{host, port}.text();
   was_asked_for_tls_ = bus_->tls_only_.erase(place_) != 0 && settings.may_call_with_tls;
+  has_tls_failed_ = bus_->plain_only_.erase(place_) != 0;
   dialer_ = std::make_shared<Dialer>(stream_.executor(),
                                      DialWay{settings.source_address, settings.loopback_source_address,
-                                             settings.calls_with_tls || was_asked_for_tls_, tls_name});
+                                             calls_with_tls(), tls_name});
   dialer_->start(host, port,
                  [self = shared_from_this(), host](DialEnd end, LoopStream stream, const std::string& why) {
                    self->dialled(host, end, std::move(stream), why);
@@ -78,7 +79,9 @@ void BusLink::dialled(const std::string& host, DialEnd end, LoopStream stream, c
   }
   bus_->name_was_found(host);
   if (end == DialEnd::kNoHandshake) {
-    if (read_boot_clock() - since_ < kRefusalWithin) note_refusal(why);
+    const bool is_refused = read_boot_clock() - since_ < kRefusalWithin;
+    if (is_refused && bus_->settings_.may_call_plain) return fall_back_to_plain();
+    if (is_refused) note_refusal(why);
     return fail_after_pause();
   }
   if (end == DialEnd::kNoConnection || !is_called_right(stream.is_plain())) return fail();
@@ -116,16 +119,26 @@ void BusLink::begin() {
   write();
 }
 
-bool BusLink::is_called_right(bool plain) const {
+bool BusLink::calls_with_tls() const {
   const BusSettings& settings = bus_->settings_;
-  return plain != (settings.calls_with_tls || (was_asked_for_tls_ && settings.may_call_with_tls));
+  if (has_tls_failed_ && settings.may_call_plain) return false;
+  return settings.calls_with_tls || (was_asked_for_tls_ && settings.may_call_with_tls);
 }
 
-void BusLink::follow_settings() {
+void BusLink::fall_back_to_plain() {
+  if (bus_->plain_only_.size() >= BusRefusals::kMaxAddresses) bus_->plain_only_.clear();
+  bus_->plain_only_.insert(place_);
+  end_with(BusTrouble::kTlsFailed);
+}
+
+void BusLink::follow_settings(bool changes_derived_secret) {
   if (!up_ || failing_) return;
   const BusSettings& settings = bus_->settings_;
   const bool fits_tls = accepted_ ? settings.takes_plain || !is_plain() : is_called_right(is_plain());
-  if (!fits_tls || (secrets().empty() && guard_.is_engaged())) {
+  // A peer rejects this node's new links as long as one that was signed with the old password is open, so all
+  // of those close together.
+  const bool has_old_signature = changes_derived_secret && guard_.is_proven();
+  if (!fits_tls || has_old_signature || (secrets().empty() && guard_.is_engaged())) {
     bus_->trouble_later(key_, peer(), BusTrouble::kOldWay);
     return fail_later();
   }
@@ -147,15 +160,24 @@ void BusLink::fail() {
 
 void BusLink::on_broken(const asio::error_code& error) {
   if (!accepted_ && is_tls_error(error)) {
+    if (!is_answered_ && bus_->settings_.may_call_plain) return fall_back_to_plain();
     note_refusal(error.message());
     return fail_after_pause();
   }
+  // A node without a secret closes the link when it is challenged.
+  if (needs_signature(admission_) && !guard_.peer_signs()) return end_with(refusal_or(BusTrouble::kUnsigned));
   if (accepted_ || is_answered_ || !guard_.is_engaged()) return fail();
   // A wrong secret is refused at once. A peer also closes a link on which no ping has come for the node
   // timeout.
   if (!is_dropped() && read_boot_clock() - since() > bus_->settings_.strangers_patience * 3 / 4)
     return fail();
-  end_with(guard_.peer_signs() ? BusTrouble::kSecretRefused : BusTrouble::kChallengeRefused);
+  if (!guard_.peer_signs()) return end_with(BusTrouble::kChallengeRefused);
+  end_with(secrets().is_derived() ? BusTrouble::kPasswordRefused : BusTrouble::kSecretRefused);
+}
+
+BusTrouble BusLink::refusal_or(BusTrouble trouble) const {
+  if (!needs_signature(admission_)) return trouble;
+  return admission_ == BusAdmission::kProtectedMode ? BusTrouble::kProtectedMode : BusTrouble::kNoPassword;
 }
 
 // Only of calls: anybody can connect, and must not raise an alarm by that.
@@ -304,7 +326,7 @@ std::optional<std::size_t> BusLink::hand_over(std::span<char> received) {
 bool BusLink::take_challenge(std::string_view bytes) {
   const auto dropped = guard_.on_challenge(bytes, secrets());
   if (!dropped) {
-    end_with(secrets().empty() ? BusTrouble::kSecretAsked : BusTrouble::kNoPackets);
+    end_with(secrets().empty() ? refusal_or(BusTrouble::kSecretAsked) : BusTrouble::kNoPackets);
     return false;
   }
   for (const Bytes& packet : dropped->urgent) owe(unsent_ + packet->size());
@@ -315,15 +337,35 @@ bool BusLink::take_challenge(std::string_view bytes) {
   return true;
 }
 
+void BusLink::identify_sender(std::string_view packet) {
+  const NodeId sender = sender_of(packet);
+  const bool is_same_member = vouched_ && sender == last_sender_ && admission_ == BusAdmission::kMember;
+  last_sender_ = sender;
+  // A required cluster-secret already applies to every packet.
+  if (!accepted_ || guard_.is_proven() || secrets().info().is_required) {
+    admission_ = BusAdmission::kMember;
+  } else if (!is_same_member) {
+    admission_ = bus_->owner_.check_admission(remote_ip_, packet);
+  }
+  guard_.set_peer_unknown(admission_ != BusAdmission::kMember);
+}
+
 bool BusLink::take_packet(std::span<char> packet, bool is_wanted) {
   const std::string_view bytes(packet.data(), packet.size());
   const bool is_batch = is_message_batch(bytes);
-  if (!is_batch) last_sender_ = sender_of(bytes);
+  if (!is_batch) identify_sender(bytes);
+  // Only Skein understands a challenge.
+  if (needs_signature(admission_) && !is_batch && !guard_.peer_signs() && !is_skein_packet(bytes)) {
+    ++bus_->packets_refused_;
+    end_with(refusal_or(BusTrouble::kUnsigned));
+    return false;
+  }
   has_urgent_input_ = has_urgent_input_ || !is_batch;
   const NodeId sender = secrets().empty() ? NodeId{} : last_sender_;
   const MonoTime now = secrets().empty() ? MonoTime{} : read_boot_clock();
   const bool must_be_signed =
-      !sender.is_none() && bus_->signers_.must_sign(sender, now, bus_->settings_.strangers_patience);
+      needs_signature(admission_) ||
+      (!sender.is_none() && bus_->signers_.must_sign(sender, now, bus_->settings_.strangers_patience));
   const GuardVerdict verdict = guard_.on_packet(packet, must_be_signed, secrets());
   // Messages may have waited for this proof.
   if (guard_.has_challenge_due() || (verdict == GuardVerdict::kSigned && !others_.empty())) write_late();
@@ -332,7 +374,8 @@ bool BusLink::take_packet(std::span<char> packet, bool is_wanted) {
   } else if (verdict != GuardVerdict::kUnverified) {
     ++bus_->packets_refused_;
     if (verdict == GuardVerdict::kDropped) return true;
-    end_with(verdict == GuardVerdict::kUnsigned ? BusTrouble::kUnsigned : BusTrouble::kWrongSecret);
+    end_with(
+        refusal_or(verdict == GuardVerdict::kUnsigned ? BusTrouble::kUnsigned : BusTrouble::kWrongSecret));
     return false;
   }
   if (!std::exchange(is_answered_, true) && !accepted_) bus_->refusals_.on_answered(place_);

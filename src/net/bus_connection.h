@@ -50,7 +50,9 @@ class BusLink final : public std::enable_shared_from_this<BusLink>, private Loop
   // Notes whether the peer has taken any bytes of an unfinished write. It does not call the bus's owner.
   void poll_progress(MonoTime now);
   void end_with(BusTrouble trouble);
-  void follow_settings();
+  void follow_settings(bool changes_derived_secret);
+  [[nodiscard]] const NodeId& last_sender() const { return last_sender_; }
+  [[nodiscard]] bool may_share_secret() const { return guard_.may_share_secret(); }
   [[nodiscard]] bool is_signed() const { return guard_.is_proven(); }
   [[nodiscard]] bool is_plain() const { return up_ && stream_.is_plain(); }
 
@@ -59,7 +61,13 @@ class BusLink final : public std::enable_shared_from_this<BusLink>, private Loop
 
  private:
   void dialled(const std::string& host, DialEnd end, LoopStream stream, const std::string& why);
-  [[nodiscard]] bool is_called_right(bool plain) const;
+  [[nodiscard]] bool calls_with_tls() const;
+  [[nodiscard]] bool is_called_right(bool plain) const { return plain != calls_with_tls(); }
+  void fall_back_to_plain();
+  // Returns the reason to log for closing the link of an unknown node that had to sign, or else `trouble`.
+  [[nodiscard]] BusTrouble refusal_or(BusTrouble trouble) const;
+  // Asks the owner about the sender of a packet with a full header, and records that sender.
+  void identify_sender(std::string_view packet);
   void fail_after(milliseconds span);
   void fail_after_pause();
   // The bus is told from the event loop, never from inside one of its own calls.
@@ -108,7 +116,9 @@ class BusLink final : public std::enable_shared_from_this<BusLink>, private Loop
   bool is_late_ = false;            // the loop will call before_wait
   std::string place_;               // host and port that were called
   bool was_asked_for_tls_ = false;  // by an earlier link to them
+  bool has_tls_failed_ = false;     // It failed on the previous link to that address.
   bool is_answered_ = false;
+  BusAdmission admission_ = BusAdmission::kMember;  // It stays kMember on an outbound link.
   std::string remote_ip_;
   std::string local_ip_;
   std::string partial_;   // the beginning of a packet

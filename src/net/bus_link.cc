@@ -30,12 +30,26 @@ std::string_view describe(BusTrouble trouble) {
     case BusTrouble::kNoMember: return "no known node has used this connection within the node timeout";
     case BusTrouble::kUnsigned: return "a packet is not signed with cluster-secret";
     case BusTrouble::kWrongSecret: return "a packet is signed with another cluster-secret, or is forged";
-    case BusTrouble::kSecretAsked: return "the other end asks for a cluster-secret, and this node has none";
+    case BusTrouble::kSecretAsked:
+      return "the other end asks for a cluster-secret, and this node has none. It also does so if it has a "
+             "password or is in protected mode, and does not know this node";
     case BusTrouble::kSecretRefused: return "the other end rejects this node's cluster-secret";
     case BusTrouble::kChallengeRefused:
       return "the other end disconnects when asked for the cluster-secret, so it probably has none";
     case BusTrouble::kTlsAsked: return "the other end accepts only TLS, and this node has tls-cluster no";
-    case BusTrouble::kOldWay: return "the TLS or cluster-secret settings have changed";
+    case BusTrouble::kPasswordRefused:
+      return "the other end has a cluster-secret, or another password in masterauth or requirepass";
+    case BusTrouble::kNoPassword:
+      return "an unknown node has not proved that it has this node's password. To add it, give it the same "
+             "masterauth or requirepass, send CLUSTER MEET with its address to a member, or set "
+             "cluster-secret-mode accept meanwhile";
+    case BusTrouble::kProtectedMode:
+      return "protected mode refuses unknown nodes on other hosts. To add one, set the same requirepass on "
+             "every node, or protected-mode no on a trusted network";
+    case BusTrouble::kTlsFailed:
+      return "TLS has failed, so this node tries plaintext next. Give the other node a certificate of the same "
+             "CA, or set tls-cluster yes here to forbid plaintext";
+    case BusTrouble::kOldWay: return "the TLS settings, cluster-secret or password have changed";
   }
   return "";
 }
@@ -43,7 +57,9 @@ std::string_view describe(BusTrouble trouble) {
 bool is_refusal(BusTrouble trouble) {
   return trouble == BusTrouble::kUnsigned || trouble == BusTrouble::kWrongSecret ||
          trouble == BusTrouble::kSecretAsked || trouble == BusTrouble::kSecretRefused ||
-         trouble == BusTrouble::kChallengeRefused || trouble == BusTrouble::kTlsAsked;
+         trouble == BusTrouble::kChallengeRefused || trouble == BusTrouble::kTlsAsked ||
+         trouble == BusTrouble::kPasswordRefused || trouble == BusTrouble::kNoPassword ||
+         trouble == BusTrouble::kProtectedMode || trouble == BusTrouble::kTlsFailed;
 }
 
 Bus::Bus(asio::io_context& loop, BusOwner& owner, BusSettings settings)
@@ -64,8 +80,10 @@ Result<void> Bus::listen(const std::vector<std::string>& addresses, std::uint16_
 }
 
 void Bus::set(BusSettings settings) {
+  const bool changes_derived_secret =
+      settings.secrets != settings_.secrets && (secrets().is_derived() || settings.secrets->is_derived());
   settings_ = std::move(settings);
-  for (const auto& [key, link] : links_) link->follow_settings();
+  for (const auto& [key, link] : links_) link->follow_settings(changes_derived_secret);
 }
 
 void Bus::stop() {
@@ -229,6 +247,15 @@ Bus::LinkFigures Bus::figures(BusKey key) const {
 std::size_t Bus::plain_link_count() const {
   return static_cast<std::size_t>(
       std::ranges::count_if(links_, [](const auto& link) { return link.second->is_plain(); }));
+}
+
+std::set<NodeId> Bus::unsigned_peers() const {
+  std::set<NodeId> peers;
+  for (const auto& [key, link] : links_) peers.insert(link->last_sender());
+  for (const auto& [key, link] : links_) {
+    if (link->may_share_secret()) peers.erase(link->last_sender());
+  }
+  return peers;
 }
 
 std::uint64_t Bus::memory() const {

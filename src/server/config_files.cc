@@ -13,6 +13,7 @@
 #include <skein/base/memory.h>
 #include <skein/config/edited_text.h>
 #include <skein/disk/safe_file.h>
+#include <skein/tls/purpose.h>
 
 namespace skein {
 
@@ -94,6 +95,15 @@ Result<void> ConfigFilesFrom::enter_directory(const std::string& path) {
   if (!std::filesystem::is_directory(there, failed)) return Error(std::strerror(ENOTDIR));
   directory_ = there.string();
   return {};
+}
+
+bool DiskConfigFiles::is_client_certificate(const std::string& path) {
+  const auto pem = read(path);
+  return pem && permits_client_auth(*pem);
+}
+
+bool ConfigFilesFrom::is_client_certificate(const std::string& path) {
+  return DiskConfigFiles().is_client_certificate(from_here(path));
 }
 
 }  // namespace skein

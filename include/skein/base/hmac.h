@@ -26,4 +26,7 @@ class Hmac {
   std::unique_ptr<evp_mac_ctx_st, Free> context_;
 };
 
+// Derives a key from a password with PBKDF2-HMAC-SHA-256.
+[[nodiscard]] Hmac::Sum pbkdf2_sha256(std::string_view password, std::string_view salt, int iterations);
+
 }  // namespace skein

@@ -51,6 +51,8 @@ class Config {
   }
   // Records the memory limit of the process's cgroup, or 0 for none, and derives the ceiling from it.
   void found_container_limit(std::uint64_t bytes);
+  // Turns tls-cluster on as a default, which the configuration does not name.
+  void imply_tls_cluster() { settings_.tls_cluster = settings_.is_tls_cluster_implied = true; }
   // A replica has lowered oldest-peer.
   void found_oldest_peer(PeerAge age) { settings_.oldest_peer_found = age; }
 

@@ -30,6 +30,8 @@ class ConfigFiles {
   virtual Result<void> enter_directory(const std::string& path) = 0;
   // The current directory, absolute and without links.
   virtual std::string directory() = 0;
+  // Returns whether the file holds a certificate that is valid for TLS client authentication.
+  virtual bool is_client_certificate(const std::string& path) { return read(path).has_value(); }
 };
 
 // Where a line of configuration stands. `file` is what a reader would call it.

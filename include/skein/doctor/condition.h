@@ -209,8 +209,13 @@ struct NodeCondition {
   IsShared is_shared{};
 
   Safeguards safeguards{};
-  // Clients need a password, but other hosts can use the cluster bus without a secret or a certificate.
-  bool has_open_bus = false;
+  // Clients need a password, but other hosts can use the cluster bus without it, a secret or a certificate.
+  struct OpenBus {
+    enum class Cause : std::uint8_t { kNoMasterauth, kAcceptMode, kNewNode, kUnsignedMembers };
+    Cause cause = Cause::kNoMasterauth;
+    std::vector<std::string> members{};  // These do not sign with this node's password.
+  };
+  std::optional<OpenBus> open_bus;
 };
 
 // Returns the node's own findings, in the order of order_by_cause().

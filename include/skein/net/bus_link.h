@@ -22,6 +22,7 @@
 
 #include <skein/base/result.h>
 #include <skein/base/time.h>
+#include <skein/cluster/bus/admission.h>
 #include <skein/cluster/bus/signers.h>
 #include <skein/net/bus_refusals.h>
 #include <skein/net/listeners.h>
@@ -43,7 +44,11 @@ enum class BusTrouble : std::uint8_t {
   kSecretRefused,
   kChallengeRefused,
   kTlsAsked,
-  kOldWay  // it does not fit the settings of TLS or of the secret any more
+  kPasswordRefused,  // The peer rejects the secret that this node has derived from its password.
+  kNoPassword,       // An unknown node has not signed with this node's secret.
+  kProtectedMode,    // The same, where protected mode is the reason to ask for it.
+  kTlsFailed,        // The next link to the peer is plaintext; see BusSettings::may_call_plain.
+  kOldWay            // it does not fit the settings of TLS or of the secret any more
 };
 [[nodiscard]] std::string_view describe(BusTrouble trouble);
 // The two ends differ in TLS or in the secret.
@@ -56,6 +61,10 @@ class BusOwner {
   virtual ~BusOwner() = default;
   // Somebody connected: the number it is to have, greater than those before.
   virtual BusKey on_bus_accepted() = 0;
+  // Decides whether a packet with a full header may arrive unsigned on an inbound link. It is not called for
+  // every packet of a member. Unlike the other functions, it must not call the bus's non-const functions.
+  [[nodiscard]] virtual BusAdmission check_admission(std::string_view remote_ip,
+                                                     std::string_view packet) const = 0;
   virtual void on_bus_up(BusKey link) = 0;    // an outbound one
   virtual void on_bus_down(BusKey link) = 0;  // any; not for those closed by `close`
   virtual void on_bus_packet(BusKey link, std::string_view remote_ip, std::string_view local_ip,
@@ -91,6 +100,9 @@ struct BusSettings {
   // Where it is asked for. A primary that has missed a step of the move to TLS would answer the others' pings
   // and get no answer to its own: nobody would replace it, and its writers would wait.
   bool may_call_with_tls = false;
+  // If TLS fails, the next link to that address is plaintext. Turning TLS on by default must not separate a
+  // node from members that cannot use it.
+  bool may_call_plain = false;
   bool takes_plain = true;
   std::shared_ptr<const BusSecrets> secrets = std::make_shared<BusSecrets>();
 };
@@ -175,6 +187,8 @@ class Bus {
   [[nodiscard]] std::size_t plain_link_count() const;
   [[nodiscard]] const BusSecrets& secrets() const { return *settings_.secrets; }
   [[nodiscard]] const Signers& signers() const { return signers_; }
+  // Returns the nodes that have links to this one, but do not sign with its secret on any of them.
+  [[nodiscard]] std::set<NodeId> unsigned_peers() const;
   [[nodiscard]] const BusRefusals& refusals() const { return refusals_; }
   // For lack of the secret.
   [[nodiscard]] std::uint64_t packets_refused() const { return packets_refused_; }
@@ -213,7 +227,8 @@ class Bus {
   std::uint64_t packets_refused_ = 0;
   Signers signers_;
   BusRefusals refusals_;
-  std::set<std::string> tls_only_;  // places that have asked for it
+  std::set<std::string> tls_only_;    // places that have asked for it
+  std::set<std::string> plain_only_;  // The last TLS handshake with these addresses has failed.
   std::uint64_t held_of_strangers_ = 0;
   std::uint64_t held_of_members_ = 0;
   std::uint64_t unsent_ = 0;  // by all links, but for messages

@@ -15,6 +15,7 @@ class DiskConfigFiles final : public ConfigFiles {
   std::vector<std::string> expand(const std::string& pattern) override;
   Result<void> enter_directory(const std::string& path) override;
   std::string directory() override;
+  bool is_client_certificate(const std::string& path) override;
 };
 
 // The same seen from another directory, without going there.
@@ -26,6 +27,7 @@ class ConfigFilesFrom final : public ConfigFiles {
   std::vector<std::string> expand(const std::string& pattern) override;
   Result<void> enter_directory(const std::string& path) override;
   std::string directory() override { return directory_; }
+  bool is_client_certificate(const std::string& path) override;
 
  private:
   [[nodiscard]] std::string from_here(const std::string& path) const;

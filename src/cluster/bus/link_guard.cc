@@ -5,6 +5,7 @@
 #include <skein/base/assert.h>
 #include <skein/base/checksums.h>
 #include <skein/base/secrets.h>
+#include <skein/cluster/bus/admission.h>
 #include <skein/cluster/bus/message_batch.h>
 #include <skein/cluster/bus/packet.h>
 
@@ -50,6 +51,14 @@ BusSecrets::BusSecrets(std::span<const std::string> secrets, bool is_required) {
   info_.is_required = is_required && !secrets.empty();
 }
 
+BusSecrets BusSecrets::from_password(std::string_view password) {
+  BusSecrets secrets(std::array{derive_bus_secret(password)}, /*is_required=*/false);
+  secrets.is_derived_ = true;
+  return secrets;
+}
+
+bool is_skein_packet(std::string_view packet) { return is_marked(packet); }
+
 bool begins_challenge(std::string_view received) {
   return wire::kChallengeSignature.starts_with(received.substr(0, wire::kChallengeSignature.size()));
 }
@@ -89,8 +98,13 @@ std::optional<LinkGuard::Dropped> LinkGuard::on_challenge(std::string_view bytes
   if (secrets.empty() || peer_signs()) return std::nullopt;
   const auto& challenge = wire::view<wire::Challenge>(bytes);
   peers_nonce_ = challenge.nonce;
-  want_challenge(false);
   const std::uint64_t taken = wire::number(challenge.taken);
+  // The peer waits for a signed reply, but must sign first. Ask it to resend its packets, or to reconnect if
+  // this node's only challenge has already been sent.
+  const bool must_sign_first = withholds_signature(secrets) && taken != wire::kTakesAll && !is_dropping_;
+  if (must_sign_first && challenge_ == Challenge::kSent) return std::nullopt;
+  if (must_sign_first) taken_ = 0;
+  want_challenge(must_sign_first);
   return Dropped{kept_urgent_.take_from(taken), kept_messages_.take_from(taken)};
 }
 
@@ -119,6 +133,7 @@ std::string LinkGuard::seal(const Bytes& packet, bool is_urgent, const BusSecret
     ++unsigned_sent_;
     return offer(*packet);
   }
+  if (withholds_signature(secrets)) return {};
   if (is_message_batch(*packet)) return seal_batch(*packet, secrets);
   std::string header = packet->substr(0, kHeaderBytes);
   wire::Seal& seal = header_in(header).seal;
@@ -209,6 +224,7 @@ GuardVerdict LinkGuard::on_packet(std::span<char> packet, bool must_be_signed, c
   }
   ++signed_received_;
   seal = {};
+  has_other_secret_ = !is_valid;
   // If unsigned packets are accepted, rejecting a bad signature gains nothing: an attacker would simply omit
   // the signature.
   if (!is_valid) return must_be_signed ? GuardVerdict::kWrongSecret : GuardVerdict::kUnverified;

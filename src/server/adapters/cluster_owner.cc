@@ -1,6 +1,7 @@
 // Connects the callbacks of the cluster code to the other components.
 #include <fmt/format.h>
 
+#include <skein/base/host_text.h>
 #include <skein/server/replication/takeover_request.h>
 
 #include "components.h"
@@ -87,6 +88,12 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
   }
 
   void on_source_changed() override { node_->role_changes.follow_cluster(); }
+
+  [[nodiscard]] bool needs_login() const override { return !node_->access.is_open(); }
+
+  [[nodiscard]] bool is_protected_from(std::string_view ip) const override {
+    return !is_loopback_ip(ip) && node_->access.is_protected_from(ip);
+  }
 
   [[nodiscard]] DataStatus data_facts() const override {
     const DataStamp stamp = current_stamp();

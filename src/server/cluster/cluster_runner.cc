@@ -8,6 +8,8 @@
 #include <asio/ip/host_name.hpp>
 
 #include <skein/base/clock.h>
+#include <skein/cluster/bus/packet.h>
+#include <skein/cluster/node/links/twin_probe.h>
 #include <skein/cluster/node/types/names.h>
 #include <skein/cluster/node/types/slot_changes.h>
 #include <skein/config/shared_document.h>
@@ -46,6 +48,14 @@ bool concerns_writers(const Effect& effect) {
   return std::holds_alternative<PauseWriters>(effect) || std::holds_alternative<ResumeWriters>(effect);
 }
 
+std::shared_ptr<const BusSecrets> make_bus_secrets(const Settings& settings,
+                                                   std::span<const std::string> configured) {
+  if (configured.empty() && !settings.effective_masterauth().empty())
+    return std::make_shared<BusSecrets>(BusSecrets::from_password(settings.effective_masterauth()));
+  return std::make_shared<BusSecrets>(configured,
+                                      settings.cluster_secret_mode == ClusterSecretMode::kRequire);
+}
+
 LinkId link_of(BusKey key) { return (key & 1) != 0 ? LinkId::inbound(key >> 1) : LinkId::outbound(key >> 1); }
 
 }  // namespace
@@ -69,7 +79,8 @@ Result<std::unique_ptr<ClusterRunner>> ClusterRunner::start(asio::io_context& lo
   if (!loaded) return loaded.error();
   if (loaded->saved) {
     if (auto fits = check_saved_role(*loaded->saved, config.settings()); !fits) return fits.error();
-    const BusSettings bus = bus_settings(config.settings(), descriptor_limit(), *secrets);
+    const BusSettings bus =
+        bus_settings(config.settings(), descriptor_limit(), make_bus_secrets(config.settings(), *secrets));
     if (auto alone = check_no_twin(loop, *loaded->saved, config.settings(), bus, loaded->file->path());
         !alone)
       return alone.error();
@@ -101,7 +112,7 @@ ClusterRunner::ClusterRunner(asio::io_context& loop, const Config& config, Keysp
               [this](Slot slot) { return node_->migrator().find_target_of_primary(slot); }),
       node_(std::make_unique<ClusterNode>(member_settings(), std::move(loaded.saved), Random::from_system(),
                                           static_cast<const SlotKeys&>(*this), read_clocks())),
-      bus_(loop, *this, bus_settings(config.settings(), descriptor_limit(), secrets_)),
+      bus_(loop, *this, bus_settings(config.settings(), descriptor_limit(), current_secrets())),
       timer_(loop),
       wake_timer_(loop) {}
 
@@ -120,7 +131,7 @@ void ClusterRunner::stop() {
 }
 
 void ClusterRunner::apply_settings() {
-  bus_.set(bus_settings(config_.settings(), descriptor_limit(), secrets_));
+  bus_.set(bus_settings(config_.settings(), descriptor_limit(), current_secrets()));
   node_->on_settings(member_settings(), read_clocks());
   carry_out_effects(false);
 }
@@ -135,8 +146,65 @@ Result<void> ClusterRunner::read_secrets() {
   return {};
 }
 
+std::shared_ptr<const BusSecrets> ClusterRunner::current_secrets() {
+  const std::string& password = config_->effective_masterauth();
+  if (derived_ != nullptr && secrets_.empty() && password == derived_from_) return derived_;
+  auto secrets = make_bus_secrets(config_.settings(), secrets_);
+  derived_ = secrets->is_derived() ? secrets : nullptr;
+  derived_from_ = password;
+  return secrets;
+}
+
+// A node in handshake is no peer yet, because its own links must be admitted until it has answered.
+BusAdmission ClusterRunner::admission_of_unknown(bool is_protected) const {
+  bool is_new = config_->cluster_seeds.empty() && total_keys() == 0 && !owner_.data_facts().is_loading;
+  if (is_new) {
+    node_->topology().for_each_node([&](NodeIndex index, const Node& node) {
+      is_new = is_new && (index == kSelf || node.in_handshake());
+    });
+  }
+  return decide_admission({.needs_login = owner_.needs_login(),
+                           .is_protected = is_protected,
+                           .is_accept_mode = config_->cluster_secret_mode == ClusterSecretMode::kAccept,
+                           .has_secret = !bus_.secrets().empty(),
+                           .is_new_node = is_new});
+}
+
+bool ClusterRunner::is_known_peer(const NodeId& id) const {
+  const NodeIndex index = node_->topology().find(id);
+  return !index.is_none() && index != kSelf;
+}
+
+BusAdmission ClusterRunner::check_admission(std::string_view remote_ip, std::string_view packet) const {
+  if (is_known_peer(sender_of(packet))) return BusAdmission::kMember;
+  const BusAdmission admission = admission_of_unknown(owner_.is_protected_from(remote_ip));
+  if (!needs_signature(admission)) return admission;
+  // A member queries its seeds under a random ID. It gets the treatment of its own ID, so that one that
+  // cannot sign still finds the members whose addresses have changed.
+  const NodeId asker = seed_query_sender(packet);
+  const bool is_unsigned_member =
+      !asker.is_none() && is_known_peer(asker) && bus_.signers().info_of(asker) == nullptr;
+  return is_unsigned_member ? BusAdmission::kSeedQuery : admission;
+}
+
+std::optional<NodeCondition::OpenBus> ClusterRunner::open_bus_condition() const {
+  using Cause = NodeCondition::OpenBus::Cause;
+  if (!secrets_.empty()) return std::nullopt;
+  if (bus_.secrets().empty()) return NodeCondition::OpenBus{Cause::kNoMasterauth};
+  const BusAdmission admission = admission_of_unknown(false);
+  if (admission == BusAdmission::kAcceptMode) return NodeCondition::OpenBus{Cause::kAcceptMode};
+  if (admission == BusAdmission::kNewNode) return NodeCondition::OpenBus{Cause::kNewNode};
+  NodeCondition::OpenBus open{Cause::kUnsignedMembers};
+  for (const NodeId& id : bus_.unsigned_peers()) {
+    if (!id.is_none() && is_known_peer(id))
+      open.members.push_back(name_node(node_->topology().node(node_->topology().find(id))));
+  }
+  if (open.members.empty()) return std::nullopt;
+  return open;
+}
+
 std::optional<NodeCondition::BusSecret> ClusterRunner::secret_condition() const {
-  if (bus_.secrets().empty()) return std::nullopt;
+  if (secrets_.empty()) return std::nullopt;
   const SecretInfo& own = bus_.secrets().info();
   NodeCondition::BusSecret secret{.is_required = own.is_required, .has_second = own.numbers[1] != 0};
   const Topology& topology = node_->topology();
@@ -312,7 +380,9 @@ void ClusterRunner::on_bus_packet(BusKey link, std::string_view remote_ip, std::
   // The answer to the packet may carry this node's offset of this very moment.
   node_->on_data(owner_.data_facts(), now);
   const auto [is_signed, is_tls] = bus_.protection_of(link);
-  node_->on_packet({link_of(link), remote_ip, local_ip, is_signed, is_tls}, bytes, now);
+  // A derived secret gives no right to change the shared settings, because clients know the password too.
+  node_->on_packet({link_of(link), remote_ip, local_ip, is_signed && !bus_.secrets().is_derived(), is_tls},
+                   bytes, now);
   carry_out_effects(false);
 }
 

@@ -86,7 +86,8 @@ NodeSettings node_settings(const Settings& s, std::uint16_t listening_at) {
 // Links leave a quarter of the descriptors to clients. Nodes that join send from links of strangers, so there
 // must be some of them; but they take from what is kept beside the places of clients, which is little where
 // descriptors are few.
-BusSettings bus_settings(const Settings& s, std::uint64_t descriptors, std::span<const std::string> secrets) {
+BusSettings bus_settings(const Settings& s, std::uint64_t descriptors,
+                         std::shared_ptr<const BusSecrets> secrets) {
   constexpr std::uint64_t kShareOfStrangers = 64;
   const milliseconds timeout = capped(s.cluster_node_timeout);
   return {.backlog = s.tcp_backlog,
@@ -101,9 +102,9 @@ BusSettings bus_settings(const Settings& s, std::uint64_t descriptors, std::span
           .strangers_patience = std::max(timeout, milliseconds{1000}),
           .calls_with_tls = s.tls_cluster,
           .may_call_with_tls = s.tls_port == s.port,
+          .may_call_plain = s.is_tls_cluster_implied && s.tls_cluster_accept_plain,
           .takes_plain = !s.tls_cluster || s.tls_cluster_accept_plain,
-          .secrets =
-              std::make_shared<BusSecrets>(secrets, s.cluster_secret_mode == ClusterSecretMode::kRequire)};
+          .secrets = std::move(secrets)};
 }
 
 Result<std::vector<std::string>> read_bus_secrets(const Settings& s) {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include <cstdint>
-#include <span>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -19,7 +19,7 @@ struct Settings;
 [[nodiscard]] NodeSettings node_settings(const Settings& settings, std::uint16_t listening_at);
 // `descriptors`: how many this process may have open.
 [[nodiscard]] BusSettings bus_settings(const Settings& settings, std::uint64_t descriptors,
-                                       std::span<const std::string> secrets);
+                                       std::shared_ptr<const BusSecrets> secrets);
 // Of `cluster-secret`, or of its file.
 [[nodiscard]] Result<std::vector<std::string>> read_bus_secrets(const Settings& settings);
 // The only addresses that listening on `bind` means; none where it means all of some network. One that may be

@@ -148,7 +148,9 @@ DialWay Migrations::way_to(const Migration& migration) const {
   const Router* const router = settings.uses_tls() ? parts_.facts.router : nullptr;
   const bool must =
       router != nullptr && router->is_tls_only(migration.host, parse_uint64(migration.port).value_or(0));
-  return {.source = settings.bind_source_addr, .uses_tls = settings.tls_cluster || must};
+  // An implied tls-cluster covers only the bus, so that MIGRATE still reaches a server without TLS.
+  const bool is_asked = settings.tls_cluster && !settings.is_tls_cluster_implied;
+  return {.source = settings.bind_source_addr, .uses_tls = is_asked || must};
 }
 
 void Migrations::send(Flight& flight) {

@@ -102,8 +102,8 @@ void NetworkReport::fill(NodeCondition& node) const {
   if (parts_.role.is_on_bus()) {
     const ClusterRunner& cluster = parts_.role.cluster();
     node.bus_secret = cluster.secret_condition();
-    node.has_open_bus = !node.bus_secret && !settings.tls_cluster && parts_.access.asks_for_password() &&
-                        !binds_only_loopback(settings);
+    if (!settings.tls_cluster && parts_.access.asks_for_password() && !binds_only_loopback(settings))
+      node.open_bus = cluster.open_bus_condition();
     node.is_bound_away_from_seeds = is_bound_away_from_seeds(settings);
     cluster.note_links(node);
     node.is_shared = cluster.shared_names();

@@ -241,13 +241,15 @@ TEST(Parse, WarnsOnceOfWhatDoesNotActYet) {
   EXPECT_EQ(loaded.warnings[0].origin.str(), "a.conf:2");
 }
 
-TEST(Parse, WarnsOfSeedsAndAPasswordWithoutMasterauth) {
+TEST(Parse, AnUnsetMasterauthFollowsRequirepass) {
   const std::string text = "cluster-enabled yes\ncluster-seeds 10.0.0.1:7000\nrequirepass secret\n";
   const auto loaded = parsed(text);
-  ASSERT_EQ(loaded.warnings.size(), 1U);
-  EXPECT_TRUE(loaded.warnings[0].text.starts_with("requirepass is set, but masterauth is not"));
-  EXPECT_TRUE(parsed(text + "masterauth secret\n").warnings.empty());
-  EXPECT_TRUE(parsed("requirepass secret\n").warnings.empty());
+  EXPECT_TRUE(loaded.warnings.empty());
+  EXPECT_EQ(loaded.config->effective_masterauth(), "secret");
+  EXPECT_EQ(loaded.config.text("masterauth"), "");
+  EXPECT_EQ(parsed(text + "masterauth other\n").config->effective_masterauth(), "other");
+  EXPECT_EQ(parsed(text + "masteruser node\n").config->effective_masterauth(), "");
+  EXPECT_EQ(parsed(text + "tls-auth-clients-user CN\n").config->effective_masterauth(), "");
 }
 
 TEST(Parse, ModulesStopTheStart) {

@@ -88,7 +88,7 @@ const std::vector<Sick>& all_that_is_known() {
        [](NodeCondition& node) { node.bus_secret.emplace(NodeCondition::BusSecret{}); }},
       {"kSecretInRotation",
        [](NodeCondition& node) { node.bus_secret = {.is_required = true, .has_second = true}; }},
-      {"kOpenBus", [](NodeCondition& node) { node.has_open_bus = true; }},
+      {"kOpenBus", [](NodeCondition& node) { node.open_bus = NodeCondition::OpenBus{}; }},
       {"kNoAof", [](NodeCondition& node) { node.safeguards.is_synchronous = true; }},
       // In a cluster the member tells of the link.
       {"kStaleReadsRefused",

@@ -63,6 +63,11 @@ class Recorder : public BusOwner {
   std::string remote_ip;
   std::function<void(BusKey)> on_packet;
 
+  BusAdmission admission = BusAdmission::kMember;
+
+  [[nodiscard]] BusAdmission check_admission(std::string_view, std::string_view) const override {
+    return admission;
+  }
   BusKey on_bus_accepted() override {
     inbound.push_back(1001 + 2 * inbound.size());
     return inbound.back();

@@ -272,6 +272,21 @@ TEST_F(Linked, GoesOnWhereNoPasswordIsNeeded) {
   }
 }
 
+TEST_F(Linked, SendsAnImpliedPasswordIfThePrimaryAsksForOne) {
+  link.set({.password = "p", .listening_port = 1, .is_password_implied = true});
+  connect();
+  feed("-NOAUTH Authentication required.\r\n");
+  EXPECT_NE(sent.find("AUTH"), std::string::npos);
+}
+
+TEST_F(Linked, KeepsAnImpliedPasswordFromAPrimaryThatNeedsNone) {
+  link.set({.password = "p", .listening_port = 1, .is_password_implied = true});
+  connect();
+  feed("+PONG\r\n");
+  EXPECT_EQ(sent.find("AUTH"), std::string::npos);
+  EXPECT_NE(sent.find("REPLCONF"), std::string::npos);
+}
+
 TEST_F(Linked, IsToldNoByAWrongPassword) {
   link.set({.user = {}, .password = "p", .listening_port = 1, .announced_ip = {}, .timeout = 60s});
   connect();

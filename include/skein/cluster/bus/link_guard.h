@@ -41,18 +41,27 @@ class BusSecrets {
   // Accepts at most two secrets. `is_required` is ignored if there are none.
   BusSecrets(std::span<const std::string> secrets, bool is_required);
 
+  // Returns the secret of a node that has a password but no cluster-secret. It is never required, so that
+  // members can change the password one at a time.
+  [[nodiscard]] static BusSecrets from_password(std::string_view password);
+
   [[nodiscard]] bool empty() const { return keys_.empty(); }
+  [[nodiscard]] bool is_derived() const { return is_derived_; }
   [[nodiscard]] const SecretInfo& info() const { return info_; }
 
  private:
   friend class LinkGuard;
   std::vector<Hmac> keys_;
   SecretInfo info_;
+  bool is_derived_ = false;
 };
 
 inline constexpr std::size_t kChallengeBytes = 24;
 // Returns whether `received`, which must not be empty, starts like a challenge.
 [[nodiscard]] bool begins_challenge(std::string_view received);
+// Returns whether a complete packet with a full header comes from Skein, and so from a node that understands
+// challenges.
+[[nodiscard]] bool is_skein_packet(std::string_view packet);
 
 enum class GuardVerdict : std::uint8_t {
   kSigned,       // The packet is signed with one of this node's secrets.
@@ -96,7 +105,12 @@ class LinkGuard {
   // Counts a packet that the caller skipped without reading. The caller may skip packets only if the peer
   // does not sign them.
   void on_skipped() { taken_ += is_dropping_ ? 0 : 1; }
+  // Records whether the link's latest packet came from an unknown node. Such a peer gets no signature made
+  // with a derived secret until it has signed, because it could use that to guess the password offline.
+  void set_peer_unknown(bool is_unknown) { is_peer_unknown_ = is_unknown; }
 
+  // Returns whether the peer has sent a challenge, and no signature of it has been invalid.
+  [[nodiscard]] bool may_share_secret() const { return is_proven_ || (peer_signs() && !has_other_secret_); }
   // Returns whether the peer has signed a packet correctly. From then on, only such packets are accepted.
   [[nodiscard]] bool is_proven() const { return is_proven_; }
   [[nodiscard]] bool peer_signs() const { return peers_nonce_.has_value(); }
@@ -121,6 +135,9 @@ class LinkGuard {
     std::size_t bytes = 0;
   };
 
+  [[nodiscard]] bool withholds_signature(const BusSecrets& secrets) const {
+    return is_peer_unknown_ && !is_proven_ && secrets.is_derived();
+  }
   void want_challenge(bool drops_unsigned);
   [[nodiscard]] std::string offer(const std::string& packet);
   [[nodiscard]] std::string seal_batch(std::string_view packet, const BusSecrets& secrets);
@@ -138,6 +155,8 @@ class LinkGuard {
   // Whether this node discards unsigned packets. Its challenge tells the peer to resend them.
   bool is_dropping_ = false;
   bool is_proven_ = false;
+  bool is_peer_unknown_ = false;
+  bool has_other_secret_ = false;
   std::optional<bool> peer_is_skein_;
   bool has_offered_ = false;
   std::uint32_t unsigned_sent_ = 0;

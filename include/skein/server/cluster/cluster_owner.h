@@ -32,6 +32,11 @@ class ClusterOwner {
   // effects have been performed.
   virtual void after_input() = 0;
 
+  // Returns whether a client must log in before it can run commands.
+  [[nodiscard]] virtual bool needs_login() const = 0;
+  // Returns whether protected mode refuses clients from this IP address.
+  [[nodiscard]] virtual bool is_protected_from(std::string_view ip) const = 0;
+
   // Returns the replication offset and sync state to put in outgoing packets. Called for every tick and
   // packet.
   [[nodiscard]] virtual DataStatus data_facts() const = 0;

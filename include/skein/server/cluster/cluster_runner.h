@@ -98,7 +98,9 @@ class ClusterRunner final : public ClusterActions,
   // From the settings, or from the file that they name. They act with the next `apply_settings`.
   [[nodiscard]] Result<void> read_secrets();
   [[nodiscard]] const Bus& bus() const { return bus_; }
-  // Nothing without a secret.
+  // Returns why the password does not protect the bus, or nullopt if it does or there is a cluster-secret.
+  [[nodiscard]] std::optional<NodeCondition::OpenBus> open_bus_condition() const;
+  // Returns nullopt without a cluster-secret.
   [[nodiscard]] std::optional<NodeCondition::BusSecret> secret_condition() const;
   [[nodiscard]] IsShared shared_names() const;
   // Returns why the last save of nodes.conf failed, or an empty string.
@@ -147,6 +149,12 @@ class ClusterRunner final : public ClusterActions,
   ClusterRunner(asio::io_context& loop, const Config& config, Keyspace& keyspace, JobThread& jobs,
                 ClusterOwner& owner, NodesFile::Loaded loaded, std::vector<std::string> secrets);
 
+  // Returns the secrets for the current settings. Derives one only if the password has changed.
+  [[nodiscard]] std::shared_ptr<const BusSecrets> current_secrets();
+  [[nodiscard]] BusAdmission admission_of_unknown(bool is_protected) const;
+  [[nodiscard]] bool is_known_peer(const NodeId& id) const;
+  [[nodiscard]] BusAdmission check_admission(std::string_view remote_ip,
+                                             std::string_view packet) const override;
   BusKey on_bus_accepted() override;
   void on_bus_up(BusKey link) override;
   void on_bus_down(BusKey link) override;
@@ -205,6 +213,8 @@ class ClusterRunner final : public ClusterActions,
   std::uint16_t bus_port_;
   std::vector<std::string> bound_ips_;  // of the bus: a later change of `bind` does not move it
   std::vector<std::string> secrets_;
+  std::string derived_from_;  // The password from which `derived_` was made.
+  std::shared_ptr<const BusSecrets> derived_;
   ClusterRouter router_;
   std::unique_ptr<ClusterNode> node_;
   Bus bus_;

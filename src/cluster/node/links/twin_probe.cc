@@ -4,6 +4,7 @@
 
 #include <skein/base/random.h>
 #include <skein/cluster/bus/packet.h>
+#include <skein/cluster/forming/protocol.h>
 #include <skein/cluster/node/types/saved_state.h>
 #include <skein/cluster/node/types/settings.h>
 
@@ -51,6 +52,14 @@ std::string encode_ping_of_nobody(Random& random, const NodeSettings& settings, 
   header.understands_extensions = !question.empty() || settings.is_group();
   return encode_heartbeat(header, {}, {.forming = question, .group = settings.wish.group},
                           settings.mark_packets);
+}
+
+NodeId seed_query_sender(std::string_view bytes) {
+  const auto decoded = decode_packet(bytes);
+  const auto* packet = std::get_if<Packet>(&decoded);
+  if (packet == nullptr || packet->type != MessageType::kPing) return {};
+  const auto question = forming::parse_question(packet->forming);
+  return question ? question->asker : NodeId{};
 }
 
 TwinVerdict judge_twin_answer(std::string_view bytes, const NodeId& own_id) {

@@ -1,3 +1,4 @@
+#include <skein/cluster/bus/admission.h>
 #include <skein/cluster/bus/link_guard.h>
 
 #include <gtest/gtest.h>
@@ -60,6 +61,44 @@ TEST(LinkGuard, SignedPacketsArriveAsTheyWere) {
     EXPECT_EQ(link.called.hear(link.caller.send(ping(i))), GuardVerdict::kSigned);
     EXPECT_EQ(link.called.heard, *ping(i));
     EXPECT_EQ(link.caller.hear(link.called.send(ping(i))), GuardVerdict::kSigned);
+  }
+}
+
+// Nodes of different releases must derive the same secret.
+TEST(BusAdmission, TheDerivedSecretIsStable) {
+  EXPECT_TRUE(derive_bus_secret("password").starts_with("\x57\x67\x9c\x5d\x99\x6d\x04\x41"));
+}
+
+TEST(BusAdmission, AnUnknownNodeMustSignWhereAnAnonymousClientIsRefused) {
+  using enum BusAdmission;
+  EXPECT_EQ(decide_admission({.has_secret = true}), kOpenPort);
+  EXPECT_EQ(decide_admission({.needs_login = true, .has_secret = true}), kNeedsPassword);
+  EXPECT_EQ(decide_admission({.is_protected = true}), kProtectedMode);
+  EXPECT_EQ(decide_admission({.needs_login = true}), kNoSecret);
+  EXPECT_EQ(decide_admission({.needs_login = true, .is_accept_mode = true, .has_secret = true}), kAcceptMode);
+  EXPECT_EQ(decide_admission({.needs_login = true, .has_secret = true, .is_new_node = true}), kNewNode);
+  EXPECT_EQ(decide_admission({.is_protected = true, .is_new_node = true}), kNewNode);
+}
+
+TEST(LinkGuard, AnUnknownPeerGetsADerivedSignatureOnlyAfterItsOwn) {
+  for (const bool has_password : {true, false}) {
+    End caller(true, {}, false, 'a');
+    End called(false, {}, false, 'b');
+    caller.secrets = BusSecrets::from_password(has_password ? "right" : "wrong");
+    called.secrets = BusSecrets::from_password("right");
+    called.guard.set_peer_unknown(true);
+    EXPECT_EQ(called.hear(caller.send(ping())), GuardVerdict::kUnverified);
+    // The caller insists on a signed reply, and is asked to sign its ping first.
+    EXPECT_EQ(caller.hear(called.send(ping(1)), true), GuardVerdict::kDropped);
+    caller.challenge(called);
+    const auto resent = called.challenge(caller);
+    ASSERT_EQ(resent.size(), 1U);
+    EXPECT_EQ(called.send(ping(1)), *ping(1));
+    EXPECT_EQ(called.hear(caller.send(resent[0])),
+              has_password ? GuardVerdict::kSigned : GuardVerdict::kUnverified);
+    EXPECT_EQ(called.guard.may_share_secret(), has_password);
+    EXPECT_EQ(caller.hear(called.send(ping(2)), true),
+              has_password ? GuardVerdict::kSigned : GuardVerdict::kDropped);
   }
 }
 

@@ -19,7 +19,7 @@ class SettingsOfMember : public testing::Test {
 
   void set(std::string_view name, std::string_view value) { ASSERT_TRUE(config_.set(name, value)) << name; }
   BusSettings bus(std::uint64_t descriptors = 10'000) {
-    return bus_settings(config_.settings(), descriptors, {});
+    return bus_settings(config_.settings(), descriptors, std::make_shared<BusSecrets>());
   }
   std::string refusal() {
     const auto checked = check_cluster_ports(config_.settings());

@@ -43,4 +43,7 @@ enum class TwinVerdict {
 };
 [[nodiscard]] TwinVerdict judge_twin_answer(std::string_view packet, const NodeId& own_id);
 
+// Returns the node that names itself in a member's query to its seeds, or none for any other packet.
+[[nodiscard]] NodeId seed_query_sender(std::string_view bytes);
+
 }  // namespace skein
