@@ -4,6 +4,7 @@
 import os
 import re
 import shutil
+import socket
 import sys
 import time
 import unittest
@@ -11,10 +12,11 @@ from datetime import datetime, timedelta
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Cluster, wait_until  # noqa: E402
+from testbed import Cluster, Server, free_port, wait_until  # noqa: E402
 from testbed.clusters import own_id  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.groups import Group  # noqa: E402
+from testbed.psync import BareReplica  # noqa: E402
 from testbed.replication import wait_caught_up  # noqa: E402
 from testbed.sync import OK, configure, pause, request, wait_finding, wait_info, wait_log, wait_reply  # noqa: E402
 
@@ -181,6 +183,50 @@ class FlawedMember(unittest.TestCase):
         yielded, proposed = (datetime.strptime(re.search(rf"^\S+ (.+? [\d:.]{{12}}) .*{text}", log, re.MULTILINE)[1], "%d %b %Y %H:%M:%S.%f")
                              for text in ("leaves the failover", "proposes itself"))
         self.assertLess(proposed - yielded, timedelta(milliseconds=wait_ms - 500))
+
+
+class AnnouncedPort(unittest.TestCase):
+    """A primary with a password checks its replicas, because it hears a Sentinel."""
+
+    def setUp(self):
+        self.primary = self.enterContext(Server(masterauth="secret", repl_diskless_sync_delay=0))
+        self.hello = f"127.0.0.1,{free_port()},{'a' * 40},0,shop,127.0.0.1,{self.primary.port},0"
+
+    def start_replica(self, **options):
+        return self.enterContext(Server(replicaof=f"127.0.0.1 {self.primary.port}", **options))
+
+    def wait_for_flaw(self, reason):
+        def has_flaw():
+            self.primary.ask("PUBLISH", "__sentinel__:hello", self.hello)
+            return self.primary.info().get("unfit_replica0", "").partition("reason=")[2] == reason
+        wait_until(has_flaw, 30, f"the flaw to be {reason!r}")
+
+    def test_the_primary_logs_in_after_a_proof(self):
+        replica = self.start_replica(password="other", masterauth=None, maxmemory=1000)
+        self.wait_for_flaw("login")
+        self.primary.ask("CONFIG", "SET", "masterauth", "other")
+        self.wait_for_flaw("maxmemory")
+        replica.ask("CONFIG", "SET", "maxmemory", 0)
+        self.wait_for_flaw("")
+
+    def test_another_server_at_the_port_gets_no_login(self):
+        other = self.enterContext(Server())
+        self.start_replica(replica_announce_port=other.port)
+        self.wait_for_flaw("client-port")
+        self.assertNotIn("cmdstat_auth", other.info("commandstats"))
+
+    def test_a_replica_without_a_key_is_checked_without_a_login(self):
+        """The replica introduces itself as 0.4.0 does."""
+        listener = self.enterContext(socket.create_server(("127.0.0.1", free_port())))
+        listener.settimeout(20)
+        options = [("listening-port", listener.getsockname()[1]), ("capa", "successor-check"), ("capa", "skein")]
+        self.enterContext(BareReplica(self.primary, options=options))
+        self.primary.ask("PUBLISH", "__sentinel__:hello", self.hello)
+        for _ in range(2):  # The second check shows that the first has ended.
+            check = self.enterContext(listener.accept()[0])
+            self.assertTrue(check.recv(1024).startswith(b"*3\r\n$8\r\nREPLCONF\r\n$15\r\nsuccessor-check"))
+            check.sendall(b"-NOAUTH Authentication required.\r\n")
+        self.assertNotIn("unfit_replica0", self.primary.info())
 
 
 if __name__ == "__main__":

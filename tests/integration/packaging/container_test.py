@@ -223,12 +223,40 @@ class Containers(unittest.TestCase):
                            variables=["SKEIN_PASSWORD_FILE=/secrets/password", "REDIS_PASSWORD=other"])
         self.assertIn("NOAUTH", nodes["a"].exec("redis-cli", "ping").stdout)
         wait_until(lambda: sum("master_link_status:up" in node.exec("redis-cli", "-a", password, "info").stdout for node in nodes.values()) == 2)
-        self.assertNotIn("IGNORES", (self.folder / "a.log").read_text())
+        self.assertNotIn("REDIS_PASSWORD", (self.folder / "a.log").read_text())
 
-    def test_an_ignored_password_variable_causes_a_warning(self):
-        self.start({"open": None, "locked": ["--requirepass", "hunter2"]}, variables=["REDIS_PASSWORD=hunter2"])
-        self.assertRegex((self.folder / "open.log").read_text(), "WARNING: REDIS_PASSWORD .* Set SKEIN_PASSWORD")
-        self.assertNotIn("REDIS_PASSWORD", (self.folder / "locked.log").read_text())
+    def test_the_password_variables_of_other_images_apply_to_servers_only(self):
+        (self.folder / "sentinel").mkdir()
+        (self.folder / "sentinel/sentinel.conf").write_text("port 6379\n")
+        nodes = self.start({"plain": None, "own": ["--requirepass", "own"], "sentinel": ["sentinel.conf", "--sentinel"]},
+                           variables=["REDIS_PASSWORD=null", "VALKEY_PASSWORD=hunter2"])
+        for name, password in (("plain", "hunter2"), ("own", "own")):
+            self.assertIn("NOAUTH", nodes[name].exec("redis-cli", "ping").stdout)
+            self.assertIn("PONG", nodes[name].exec("redis-cli", "-a", password, "ping").stdout)
+        self.assertEqual(b"PONG", nodes["sentinel"].ask("PING"))
+        self.assertNotIn("hunter2", (self.folder / "plain.log").read_text())
+
+    def test_the_file_form_of_a_password_variable_wins(self):
+        (self.folder / "server").mkdir()
+        (self.folder / "server/password").write_text("from-file\n")
+        server, = self.start({"server": None}, variables=["REDIS_PASSWORD=other", "REDIS_PASSWORD_FILE=/data/password"]).values()
+        self.assertEqual("OK\n", server.exec("redis-cli", "auth", "from-file").stdout)
+
+    def test_a_public_address_needs_a_password_kubernetes_or_an_explicit_setting(self):
+        public = "198.51.100.7"
+        nodes = self.start({"plain": None, "open": ["--protected-mode", "no"], "strict": ["--protected-mode", "yes"]})
+        nodes |= self.start({"pod": None}, first=4, variables=["KUBERNETES_SERVICE_HOST=10.96.0.1"])
+
+        def serves(name, address):
+            """A connection to one of the container's own addresses has that address as its source."""
+            return nodes[name].exec("redis-cli", "-h", address, "ping").stdout == "PONG\n"
+        for node in nodes.values():
+            run(*HOSTS.inside(HOSTS.host(node.number), "ip", "address", "replace", public, "dev", "lo"))
+        self.assertEqual(["plain", "open", "pod"], [name for name, node in nodes.items() if serves(name, node.address)])
+        self.assertEqual(["open", "pod"], [name for name in nodes if serves(name, public)])
+        self.assertIn("because it has a public address", (self.folder / "plain.log").read_text())
+        nodes["plain"].ask("CONFIG", "SET", "protected-mode", "no")
+        self.assertTrue(serves("plain", public))
 
     def test_health_check_needs_no_writable_directory_process_title_or_root(self):
         server, = self.start({"bare": ["--dir", "/usr", "--save", "", "--set-proc-title", "no"]}).values()

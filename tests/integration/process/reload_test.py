@@ -187,7 +187,7 @@ class Reload(unittest.TestCase):
         self.assertNotIn("hush", self.server.log())
 
     def test_requirepass_that_would_have_no_effect_is_refused(self):
-        self.start(users="user default on nopass +@all ~*\n")
+        self.start(users="user default on nopass +@all ~* -flushall\n")
         self.write("requirepass new")
         self.assertIn(b"requires no password. Change that line", self.client.request("CONFIG", "RELOAD"))
         self.assertEqual("", self.get("requirepass"))

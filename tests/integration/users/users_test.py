@@ -60,6 +60,18 @@ class AtStart(WithFiles):
         self.assertEqual(NOAUTH, self.client(server).request("PING"))
         self.assertIn("does not define the default user", server.log())
 
+    def test_requirepass_overrides_the_nopass_line_that_acl_save_wrote(self):
+        self.acl.touch()
+        server = self.server("aclfile users.acl\n").start()
+        server.ask("ACL", "SAVE")
+        self.conf.write_text("aclfile users.acl\nrequirepass secret\n")
+        server.ask("CONFIG", "RELOAD")
+        self.assertEqual(NOAUTH, self.client(server).request("PING"))
+        server.kill()
+        self.assertEqual(NOAUTH, self.client(server.start()).request("PING"))
+        self.assertNotIn(b"has no effect", self.client(server, "secret").request("CLUSTER", "DOCTOR"))
+        self.assertIn("although users.acl gives it nopass", server.log())
+
     def test_default_user_line_overrides_requirepass_with_a_warning(self):
         server = self.server(f"requirepass new\nuser default on #{hashlib.sha256(b'old').hexdigest()} ~* &* +@all\n").start()
         self.assertIn(b"WRONGPASS", self.client(server).request("AUTH", "new"))
@@ -165,6 +177,17 @@ class OtherServers(WithFiles):
                     writer.ask(*call)
                 wait_until(lambda: writer.ask("WAIT", 1, 100) == 1)
                 self.assertEqual(2, admin.ask("DBSIZE"))
+
+    def test_an_application_cannot_publish_a_hello_even_from_a_script_or_transaction(self):
+        server = self.enterContext(Server())
+        server.ask("ACL", "SETUSER", "app", "on", ">pw", "allchannels", "+@all", "-@admin")
+        app = self.client(server, "app", "pw")
+        hello = ("PUBLISH", "__sentinel__:hello", "text")
+        self.assertIn(b"NOPERM", app.request(*hello))
+        self.assertIn("only users with +slaveof or +replicaof may publish", server.log())
+        self.assertIn(b"can't publish", app.request("EVAL", "return redis.call(unpack(ARGV))", 0, *hello))
+        app.ask("MULTI")
+        self.assertIn(b"NOPERM", app.request(*hello))
 
     def test_sentinel_logs_missing_permissions_and_persists_its_own_users(self):
         primary = self.enterContext(Server())
