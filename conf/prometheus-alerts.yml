@@ -64,12 +64,12 @@ groups:
           summary: "One more failure could cause downtime or data loss at {{ $labels.instance }} ({{ $labels.name }}). DOCTOR gives the fix."
       - alert: SkeinMemoryAlmostFull
         expr: >-
-          redis_memory_used_bytes / (redis_memory_max_bytes > 0) > 0.8
+          redis_memory_used_bytes / ((skein_maxmemory_effective_bytes or redis_memory_max_bytes) > 0) > 0.8
           and on (instance) redis_instance_info{maxmemory_policy="noeviction"}
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} uses over 80% of maxmemory, and will reject writes at the limit."
+          summary: "{{ $labels.instance }} uses over 80% of its effective maxmemory, and will reject writes at the limit."
       - alert: SkeinTooManyClients
         expr: redis_connected_clients / redis_config_maxclients > 0.8
         for: 5m

@@ -45,7 +45,7 @@ ALERTS = {
     "SkeinMonitoredPrimaryDown": ({'redis_sentinel_master_status{master_name="main"}': "0x90"}, "1x90"),
     "SkeinShardOnOneHost": ({'skein_doctor_finding{name="kShardOnOneHost",severity="warning"}': "1x90"}, "1 stale"),
     "SkeinWarningFinding": ({'skein_doctor_finding{name="kNoReplica",severity="warning"}': "1x90"}, "stale _x64 1x10"),
-    "SkeinMemoryAlmostFull": ({"redis_memory_max_bytes{}": "100x90", "redis_memory_used_bytes{}": "90x90",
+    "SkeinMemoryAlmostFull": ({"skein_maxmemory_effective_bytes{}": "100x90", "redis_memory_max_bytes{}": "0x90", "redis_memory_used_bytes{}": "90x90",
                                'redis_instance_info{maxmemory_policy="noeviction"}': "1x90"}, "0x90"),
     "SkeinTooManyClients": ({"redis_connected_clients{}": "90x90", "redis_config_maxclients{}": "100x90"}, "70x90"),
     "SkeinRepeatedFullSyncs": ({"redis_replica_resyncs_full{}": "0+1x90"}, "9x90"),

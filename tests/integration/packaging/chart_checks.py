@@ -195,13 +195,6 @@ class Chart(unittest.TestCase):
         for settings in "", "global.storageClass=fast,persistence.storageClass=fast", "global.storageClass=fast,persistence.enabled=false":
             self.assertEqual([], warnings(settings), settings)
 
-    def test_warns_of_a_maxmemory_that_reaches_the_limit(self):
-        for maxmemory, limit, expected in (("3gb", "2Gi", 1), ("2GB", "2Gi", 1), ("2g", "2Gi", 0), ("1gb", "1G", 1), ("1500mb", "1.5Gi", 0), ("1600mb", "1.5Gi", 1),
-                                           (3000000000, "2Gi", 1), ("1gb", 500000000, 1), ("9gb", "null", 0), ("null", "2Gi", 0), ("$(SIZE)", "2Gi", 0),
-                                           ("3gb", "'2E9'", 1), ("1gb", "1073741824000m", 1)):
-            found = warnings("", f"{{config: {{maxmemory: {maxmemory}}}, resources: {{limits: {{memory: {limit}}}}}}}")
-            self.assertEqual(["config.maxmemory"] * expected, [each.split()[0] for each in found], (maxmemory, limit))
-
     def test_passwords_in_config_appear_only_in_a_secret(self):
         values = r"config: {user: ['a on >hidden$$1', 'b on >hidden2'], tls-key-file-pass: '#hidden\', tls-client-key-file-pass: 12345678}"
         objects = render("auth.password=hidden,auth.internalSecret=b", values)

@@ -9,6 +9,7 @@ import re
 import resource
 import shutil
 import signal
+import subprocess
 import sys
 import threading
 import time
@@ -17,7 +18,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from diffing.commands import GROUPS, random_command  # noqa: E402
-from testbed import Connection, Server, beyond_redis, reference_binary, sized, wait_until  # noqa: E402
+from testbed import Connection, Server, beyond_redis, reference_binary, server_binary, sized, wait_until  # noqa: E402
 from testbed.checksums import crc64  # noqa: E402
 from testbed.clusters import info  # noqa: E402
 from testbed.replication import contents, difference, link_is_up, syncs, wait_same_data  # noqa: E402
@@ -57,7 +58,7 @@ def kill_written(server):
 
 
 def accepts_write(server, client, *words):
-    """Returns whether a write gets OK, waiting for a slow disk. A full disk causes an error or, with `always`, no reply."""
+    """Returns whether a write gets OK, waiting for a slow disk. A full disk causes an error or no reply."""
     client.socket.settimeout(1)
     client.send(request_bytes(*words))
     while True:
@@ -331,6 +332,73 @@ class AppendOnlyTest(unittest.TestCase):
         self.assertEqual(server.wait(), 1)
 
     @beyond_redis
+    def test_aof_cut_after_a_clean_stop_is_refused_unless_there_is_a_peer(self):
+        for options in {}, {"replicaof": "127.0.0.1 0"}, {"group_name": "g"}:
+            with self.subTest(options):
+                server = self.start_and_load(self.server())
+                for key in "first", "second":
+                    server.ask("SET", key, "value")
+                server.terminate()
+                [path] = self.aof_directory(server).glob("*.incr.aof")
+                os.truncate(path, path.read_bytes().index(b"second"))
+                if not options:
+                    server.launch()
+                    self.assertEqual(server.wait(), 1)
+                    self.assertRegex(server.log(), "shorter than at shutdown, so writes are missing.*skein-check-aof --fix")
+                    subprocess.run(["skein-check-aof", "--fix", path.with_name("appendonly.aof.manifest")], executable=server_binary(),
+                                   input=b"y\n", capture_output=True, check=True)
+                self.start_and_load(server, **options)
+                self.assertIn("db0", server.info("keyspace"))
+
+    def start_and_enable_aof(self):
+        """Returns a server whose RDB file has one key, and whose AOF, turned on by CONFIG SET, has two."""
+        server = self.start_and_load(self.server(appendonly="no", save="3600 1000"))
+        server.ask("SET", "saved", "1")
+        server.ask("SAVE")
+        server.ask("CONFIG", "SET", "appendonly", "yes", "appendfsync", "always")
+        self.assert_rewrite_succeeds(server)
+        server.ask("SET", "appended", "1")
+        return server
+
+    def assert_restarts_with(self, server, appendonly, keys):
+        self.start_and_load(server)
+        self.assertEqual((server.info("persistence")["aof_enabled"], server.ask("DBSIZE")), (appendonly, keys))
+
+    @beyond_redis
+    def test_aof_enabled_at_runtime_stays_on_until_a_clean_stop(self):
+        server = self.start_and_enable_aof()
+        for _ in range(2):
+            server.kill()
+            self.assert_restarts_with(server, "1", 2)
+        self.assertIn("Starting with 'appendonly yes'", server.log())
+        server.terminate()
+        self.assert_restarts_with(server, "0", 2)
+
+    @beyond_redis
+    def test_aof_enabled_at_runtime_is_skipped_if_the_operator_wants_that(self):
+        with self.subTest("it was turned off"):
+            server = self.start_and_enable_aof()
+            server.ask("CONFIG", "SET", "appendonly", "no")
+            server.kill()
+            self.assert_restarts_with(server, "0", 1)
+        with self.subTest("the configuration had it on, and then off"):
+            server = self.start_and_enable_aof()
+            server.kill()
+            self.start_and_load(server, appendonly="yes").kill()
+            server.options["appendonly"] = "no"
+            self.assert_restarts_with(server, "0", 1)
+        with self.subTest("an RDB file was placed"):
+            server, other = self.start_and_enable_aof(), self.start_and_load(self.server(appendonly="no"))
+            other.ask("MSET", "a", "1", "b", "1", "c", "1")
+            other.ask("SAVE")
+            server.kill()
+            shutil.copy(other.folder / "dump.rdb", server.folder)
+            self.assert_restarts_with(server, "0", 3)
+            server.ask("SAVE")
+            server.kill()
+            self.assert_restarts_with(server, "0", 3)
+
+    @beyond_redis
     def test_full_disk_stops_writes_until_space_is_available(self):
         for policy in ("everysec", "always"):
             with self.subTest(policy):
@@ -375,12 +443,9 @@ class AppendOnlyTest(unittest.TestCase):
                         else:
                             self.assertIn(b"append only file rewriting", server.ask("BGREWRITEAOF"))
                         wait_until(lambda: answer(server, "SET", "again", "1") == b"+OK\r\n", 20, "writes to resume")
-                        if policy == "always":  # The reply to the last write was held, for a few seconds at most.
-                            client.socket.settimeout(20)
-                            with contextlib.suppress(Closed):
-                                self.assertEqual(client.read_reply(), b"+OK\r\n")
-                        else:
-                            number -= 1  # The last write was rejected.
+                        client.socket.settimeout(20)  # The reply to the last write was held, for a few seconds at most.
+                        with contextlib.suppress(Closed):
+                            self.assertEqual(client.read_reply(), b"+OK\r\n")
                     kill_written(server)
                     self.start_and_load(server)
                     self.assertEqual(server.ask("GET", "key"), f"{number}".encode() + b"x" * 1000)

@@ -2,10 +2,10 @@
 
 import os
 import resource
+import select
 import signal
 import sys
 import threading
-import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -13,32 +13,31 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from append_only_test import answer, kill_written  # noqa: E402
 from testbed import Server, beyond_redis, wait_until  # noqa: E402
 from testbed.replication import follow, wait_caught_up  # noqa: E402
-from testbed.resp import request_bytes  # noqa: E402
+from testbed.resp import Closed, request_bytes  # noqa: E402
 
 SMALL = 1000
 LARGE = 20_000
 
 
 class Writer(threading.Thread):
-    """Writes unique keys until a write is refused, then reads a key. Records the replies and the highest write latency."""
+    """Writes unique keys until a write is refused or its connection is closed. Records the acknowledged keys."""
 
     def __init__(self, server, name):
         super().__init__(daemon=True)
         self.client = server.connect(timeout=60)
         self.name = name
         self.acknowledged = []
-        self.last = self.read = None
-        self.longest = 0
+        self.last = None
 
     def run(self):
         for number in range(100_000):
-            begun = time.monotonic()
-            self.last = self.client.request("SET", f"{self.name}:{number}", os.urandom(SMALL))
-            self.longest = max(self.longest, time.monotonic() - begun)
+            try:
+                self.last = self.client.request("SET", f"{self.name}:{number}", os.urandom(SMALL))
+            except Closed:
+                self.last = b"closed"
             if self.last != b"+OK\r\n":
                 break
             self.acknowledged.append(f"{self.name}:{number}")
-        self.read = self.client.request("EXISTS", "before")
         self.client.close()
 
 
@@ -61,15 +60,32 @@ class FullDiskTest(unittest.TestCase):
     def start_with_full_disk(self, policy, has_room_for_base=False):
         """Returns a server that failed to append one write to its AOF, and the client that sent the write."""
         server = self.server(policy)
+        self.populate(server, has_room_for_base)
+        return server, self.fill_up(server)
+
+    def start_with_unwritten_acknowledged_write(self):
+        """Returns a promoted replica whose AOF lacks a write that its former primary has acknowledged."""
+        primary = self.enterContext(Server(repl_diskless_sync_delay=0))
+        server = self.server("everysec", replica_ignore_disk_write_errors="yes")
+        follow(server, primary)
+        server.wait_rewritten()
+        self.populate(primary)
+        wait_caught_up(primary, server)
+        wait_until(lambda: server.info("persistence")["aof_buffer_length"] == "0", 10, "the AOF to be written")
+        self.assertEqual(self.fill_up(server, primary).read_reply(), b"+OK\r\n")
+        server.ask("REPLICAOF", "NO", "ONE")
+        self.assertGreater(self.unwritten(server), LARGE)
+        return server
+
+    def populate(self, server, has_room_for_base=False):
         server.ask("MSET", "before", "1", "changed", "old")
         for number in range(100):
             server.ask("SET", "key" if has_room_for_base else f"key:{number}", os.urandom(SMALL))
-        return server, self.fill_up(server)
 
-    def fill_up(self, server):
+    def fill_up(self, server, primary=None):
         """Limits the file size, sends a write that exceeds the limit, and returns the client that sent it."""
         self.limit_file_size(server, int(server.info("persistence")["aof_current_size"]) + 200)
-        client = server.connect(timeout=60)
+        client = (primary or server).connect(timeout=60)
         self.addCleanup(client.close)
         client.send(request_bytes("SET", "changed", os.urandom(LARGE)))
         wait_until(lambda: self.has_aof_write_error(server), 20, "the disk to be full")
@@ -86,10 +102,10 @@ class FullDiskTest(unittest.TestCase):
         self.assertEqual(server.ask("EXISTS", "again", *keys), 1 + len(keys))
 
     @beyond_redis
-    def test_every_writer_gets_misconf_and_acknowledged_writes_are_recovered(self):
+    def test_a_kill_on_a_full_disk_loses_no_acknowledged_write(self):
         for policy in ("everysec", "no"):
             with self.subTest(policy):
-                server = self.server(policy)
+                server = self.server(policy, loglevel="verbose")
                 server.ask("SET", "before", "1")
                 writers = [Writer(server, f"writer{number}") for number in range(40)]
                 self.limit_file_size(server, 1_000_000)
@@ -97,12 +113,17 @@ class FullDiskTest(unittest.TestCase):
                     writer.start()
                 for writer in writers:
                     writer.join(60)
-                self.assertEqual({writer.last.split()[0] for writer in writers}, {b"-MISCONF"})
-                self.assertEqual({writer.read for writer in writers}, {b":1\r\n"})
-                self.assertGreater(self.unwritten(server), 0)
-                self.assertLess(self.unwritten(server), 40 * 2 * SMALL)
-                self.assertRegex(server.log(), r"\d+ bytes of acknowledged writes are not in the AOF")
-                self.assert_recovers_with(server, *(key for writer in writers for key in writer.acknowledged))
+                self.assertEqual({writer.last.split()[0] for writer in writers} - {b"-MISCONF"}, {b"closed"})
+                self.assertEqual(server.ask("EXISTS", "before"), 1)
+                if "Slow AOF fsync" in server.log():  # Replies may then precede their AOF writes.
+                    self.assert_recovers_with(server)
+                else:
+                    self.assertEqual(self.unwritten(server), 0)
+                server.kill()
+                server.start()
+                keys = [key for writer in writers for key in writer.acknowledged]
+                wait_until(lambda: server.info("persistence")["loading"] == "0", 60, "the data to be loaded")
+                self.assertEqual(server.ask("EXISTS", *keys), len(keys))
 
     @beyond_redis
     def test_waitaof_counts_no_server_before_its_first_aof_rewrite_finishes(self):
@@ -150,15 +171,16 @@ class FullDiskTest(unittest.TestCase):
         self.assertEqual(answer(server, "GET", "expires"), b"$-1\r\n")
 
     @beyond_redis
-    def test_switching_to_everysec_releases_the_pending_reply(self):
-        server, writer = self.start_with_full_disk("always")
-        server.ask("CONFIG", "SET", "appendfsync", "everysec")
-        self.assertEqual(writer.read_reply(), b"+OK\r\n")
-        self.assertGreater(self.unwritten(server), LARGE)
-        # The write is already acknowledged, so switching back to `always` must not block reads of it.
-        server.ask("CONFIG", "SET", "appendfsync", "always")
-        self.assertEqual(writer.request("STRLEN", "changed"), b":%d\r\n" % LARGE)
-        self.assert_recovers_with(server, "changed")
+    def test_everysec_serves_reads_and_holds_the_reply_until_the_disk_recovers(self):
+        for first_policy in "always", "everysec":
+            with self.subTest(first_policy):
+                server, writer = self.start_with_full_disk(first_policy)
+                server.ask("CONFIG", "SET", "appendfsync", "everysec")
+                self.assertEqual(server.ask("STRLEN", "changed"), LARGE)
+                self.assertEqual(select.select([writer.socket], [], [], 0)[0], [], "the write was acknowledged")
+                self.limit_file_size(server)
+                self.assertEqual(writer.read_reply(), b"+OK\r\n")
+                self.assert_recovers_with(server, "changed")
 
     @beyond_redis
     def test_disabling_the_aof_releases_the_pending_reply(self):
@@ -169,8 +191,8 @@ class FullDiskTest(unittest.TestCase):
 
     @beyond_redis
     def test_shutdown_is_refused_if_it_would_lose_acknowledged_writes(self):
-        server, writer = self.start_with_full_disk("everysec")
-        self.assertEqual(writer.read_reply(), b"+OK\r\n")
+        server = self.start_with_unwritten_acknowledged_write()
+        writer = self.enterContext(server.connect())
         reply = answer(server, "SHUTDOWN")
         self.assertRegex(reply, rb"-ERR Errors trying to SHUTDOWN. Check logs. .*File too large.* lacks \d+ bytes .*NOSAVE")
         for number in range(2, 5):
@@ -188,15 +210,18 @@ class FullDiskTest(unittest.TestCase):
     def test_shutdown_succeeds_if_forced_or_no_acknowledged_write_is_lost(self):
         for name, policy, words, kept in (("a new base file fits", "everysec", [], LARGE),
                                           ("the write was not acknowledged", "always", [], 3),
-                                          ("NOSAVE was given", "everysec", ["NOSAVE"], 3),
-                                          ("forced", "everysec", ["FORCE"], 3)):
+                                          ("nor was it with everysec", "everysec", [], 3),
+                                          ("NOSAVE was given", None, ["NOSAVE"], 3),
+                                          ("forced", None, ["FORCE"], 3)):
             with self.subTest(name):
-                server, writer = self.start_with_full_disk(policy, has_room_for_base=kept == LARGE)
+                if policy:
+                    server, _ = self.start_with_full_disk(policy, has_room_for_base=kept == LARGE)
+                else:
+                    server = self.start_with_unwritten_acknowledged_write()
                 with server.connect() as client:
                     client.send(request_bytes("SHUTDOWN", *words))
                     self.assertEqual(client.read_until_closed(), b"")
                 self.assertEqual(server.wait(), 0, server.log())
-                writer.close()
                 server.start()
                 self.assertEqual(server.ask("STRLEN", "changed"), kept)
 

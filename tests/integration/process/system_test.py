@@ -5,19 +5,22 @@ import errno
 import os
 import pathlib
 import signal
+import socket
+import ssl
 import subprocess
 import sys
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Cluster, Server, beyond_redis, request_bytes, wait_until  # noqa: E402
+from testbed import Cluster, Server, beyond_redis, free_port, request_bytes, wait_until  # noqa: E402
 from testbed.filters import DEBIANS_UNIT, under  # noqa: E402
 from testbed.mounts import after, is_permitted, needs_mounts  # noqa: E402
 from testbed.procfs import descriptors_of  # noqa: E402
 from testbed.replication import follow, wait_caught_up  # noqa: E402
 from testbed.resp import Closed  # noqa: E402
 from testbed.sentinels import Sentinel, all_say  # noqa: E402
+from testbed.tls import usual  # noqa: E402
 
 # systemd units from before 2020 allow neither io_uring nor close_range.
 OLD_UNIT = [*DEBIANS_UNIT, "io_uring_setup", "io_uring_enter", "io_uring_register", "close_range"]
@@ -56,20 +59,87 @@ class SystemTest(unittest.TestCase):
 
 
 class ContainerMemoryLimit(SystemTest):
-    @needs_mounts
-    def test_maxmemory_above_the_container_limit_is_reported_until_one_of_them_changes(self):
-        files = ["/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"]
-        limits = f"mount -t tmpfs none /sys/fs/cgroup && mkdir /sys/fs/cgroup/memory && echo {256 << 20} | tee {' '.join(files)} >/dev/null"
-        server = self.start(Server(prefix=after(limits), maxmemory="1gb"))
-        self.assertIn("maxmemory (1024 MiB) is not below the container's memory limit (256 MiB)", server.log())
-        self.assertEqual(str(256 << 20), server.info()["container_memory_limit"])
-        self.assertIn(b"CONFIG SET maxmemory 128mb", server.ask("CLUSTER", "DOCTOR", "JSON"))
-        for value, is_reported in ("128mb", False), (0, False), ("256mb", True):
-            server.ask("CONFIG", "SET", "maxmemory", value)
-            self.assertEqual(is_reported, b"kContainerMemory" in server.ask("CLUSTER", "DOCTOR", "JSON"))
-        for file in files:
+    FILES = ["/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"]
+    LIMIT, CEILING = 64 << 20, 32 << 20
+
+    def start_limited(self, **options):
+        limits = f"mount -t tmpfs none /sys/fs/cgroup && mkdir /sys/fs/cgroup/memory && echo {self.LIMIT} | tee {' '.join(self.FILES)} >/dev/null"
+        return self.start(Server(prefix=after(limits), **options))
+
+    def lift_limit(self, server):
+        for file in self.FILES:
             pathlib.Path(f"/proc/{server.pid}/root{file}").write_text("max\n")
-        wait_until(lambda: b"kContainerMemory" not in server.ask("CLUSTER", "DOCTOR", "JSON"))
+        wait_until(lambda: server.info()["container_memory_limit"] == "0")
+
+    def write_beyond_the_ceiling(self, server):
+        """Returns the first word of the last reply."""
+        with server.connect() as client:
+            return [client.request("SET", number, bytes(10_000)) for number in range(4000)][-1].split()[0]
+
+    @needs_mounts
+    def test_writes_are_refused_until_the_limit_is_lifted(self):
+        server = self.start_limited()
+        self.assertEqual([str(self.LIMIT), "0", str(self.CEILING)],
+                         [server.info()[name] for name in ("container_memory_limit", "maxmemory", "maxmemory_effective")])
+        self.assertEqual(b"-OOM", self.write_beyond_the_ceiling(server))
+        self.assertIn(b"the container's memory limit of 64 MiB is nearly reached", server.ask("CLUSTER", "DOCTOR", "JSON"))
+        self.assertIn("are refused (OOM). Raise that limit", server.log())
+        self.lift_limit(server)
+        self.assertEqual(b"+OK", self.write_beyond_the_ceiling(server))
+
+    @needs_mounts
+    def test_a_cache_evicts_below_a_higher_maxmemory(self):
+        server = self.start_limited(maxmemory="1gb", maxmemory_policy="allkeys-lru")
+        self.assertEqual(b"+OK", self.write_beyond_the_ceiling(server))
+        self.assertGreater(int(server.info()["evicted_keys"]), 0)
+
+    @needs_mounts
+    def test_a_replica_keeps_all_keys_of_its_primary(self):
+        primary, replica = self.start(Server(repl_diskless_sync_delay=0)), self.start_limited(maxmemory_policy="allkeys-lru")
+        follow(replica, primary)
+        self.write_beyond_the_ceiling(primary)
+        wait_caught_up(primary, replica)
+        self.assertEqual(4000, replica.ask("DBSIZE"))
+
+    @needs_mounts
+    def test_a_reply_must_fit_unless_a_hard_limit_is_configured(self):
+        server = self.start_limited()
+        server.ask("SADD", "set", bytes(1 << 20))
+        with server.connect() as client:
+            self.assertEqual(10, len(client.ask("SRANDMEMBER", "set", -10)))
+            self.assertRaises(Closed, client.request, "SRANDMEMBER", "set", -40)
+        self.assertIn("The container's free memory allows", server.log())
+        server.ask("CONFIG", "SET", "client-output-buffer-limit", "normal 50mb 0 0")
+        self.assertEqual(40, len(server.ask("SRANDMEMBER", "set", -40)))
+
+
+class TaskLimit(SystemTest):
+    # glibc falls back to clone, and passes these flags for a thread.
+    NO_THREADS = [f"clone3:{errno.ENOSYS}", f"clone:{errno.EAGAIN}:0={0x3d0f00}"]
+
+    @beyond_redis
+    def test_a_server_that_cannot_start_threads_keeps_its_data(self):
+        server = self.start(Server(prefix=["env", "SKEIN_TEST_IO_THREADS=2", *under(*self.NO_THREADS)], appendonly="yes", appendfsync="always"))
+        self.assertIn("Running with fewer I/O threads than configured: cannot start a thread", server.log())
+        server.ask("MSET", *(word for number in range(500) for word in (number, number)))
+        server.ask("BGREWRITEAOF")
+        server.wait_rewritten()
+        with server.connect() as client:
+            self.assertRegex(client.request("MIGRATE", "localhost", server.port, 0, 1, 5000), b"^-IOERR .* connecting")
+        self.assertEqual(0, server.terminate())
+        server.start()
+        wait_until(lambda: server.ask("DBSIZE") == 500)
+        server.ask("FLUSHALL", "ASYNC")
+        wait_until(lambda: server.info()["lazyfree_pending_objects"] == "0")
+
+    @beyond_redis
+    def test_only_the_tls_connection_fails(self):
+        port = free_port()
+        server = self.start(Server(prefix=under(*self.NO_THREADS), tls_port=port, **usual().directives))
+        with socket.create_connection((server.host, port), 10) as plain:
+            self.assertRaises((ssl.SSLError, ConnectionError), usual().context().wrap_socket, plain, server_hostname=server.host)
+        wait_until(lambda: "cannot start a thread" in server.log())
+        self.assertEqual(b"PONG", server.ask("PING"))
 
 
 class SeccompFilter(SystemTest):

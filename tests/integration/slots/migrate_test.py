@@ -470,6 +470,31 @@ class SlotsInFlight(unittest.TestCase):
         self.assertEqual([self.ask_reply(), b"-TRYAGAIN Multiple keys request during rehashing of slot\r\n",
                           self.ask_reply()], replies)
 
+    def time_out(self):
+        """Lets a MIGRATE time out, and returns a DEL of its key, which must be blocked."""
+        with self.source.connect() as client:
+            self.assertEqual(READING, client.request("MIGRATE", "127.0.0.1", self.target.port, self.key, 0, 200))
+            self.assertEqual(b"2", client.ask("GET", self.key + "2"))
+        waiting = Waiting(self.source, "DEL", self.key)
+        wait_until(lambda: self.source.info("clients")["blocked_clients"] == "1", 10, "DEL to be blocked")
+        wait_until(lambda: len(self.target.requests) == 2, 10, "the key to be sent")
+        return waiting
+
+    def test_after_a_timeout_a_late_reply_still_moves_the_key(self):
+        waiting = self.time_out()
+        self.target.answer_now(OK * 2)
+        self.assertEqual(self.ask_reply(), waiting.join())
+
+    def test_after_a_timeout_a_broken_connection_unblocks_the_key(self):
+        waiting = self.time_out()
+        self.target.stop()
+        self.assertEqual(b":1\r\n", waiting.join())
+
+    def test_after_a_timeout_setslot_unblocks_the_key(self):
+        waiting = self.time_out()
+        self.source.ask("CLUSTER", "SETSLOT", self.slot, "STABLE")
+        self.assertEqual(b":1\r\n", waiting.join())
+
     def test_setslot_ends_it(self):
         flight = self.launch(self.key)
         waiting = Waiting(self.source, "GET", self.key)

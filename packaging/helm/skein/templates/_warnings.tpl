@@ -1,10 +1,3 @@
-{{/* The bytes of a size, given a list of the size and the factors of its units. It is 0 for anything else, such as $(NAME). */}}
-{{- define "skein.bytes" }}
-{{- $text := first . | toString }}
-{{- $number := regexFind "^[0-9.]+([eE][+]?[0-9]+)?" $text }}
-{{- mulf (float64 $number) (get (last .) (trimPrefix $number $text) | default 0) | int64 }}
-{{- end }}
-
 {{/* The warnings for NOTES.txt. These values are not refused, because a release that has them must still be able to upgrade. */}}
 {{- define "skein.warnings" }}
 {{- range $key, $_ := (include "skein.credentials" . | fromJson).config }}
@@ -19,15 +12,6 @@ WARNING: The key {{ $key }} of configSecret is not read as configuration, becaus
 
 WARNING: global.{{ $key }} is ignored, so the volumes have the default class. Set persistence.storageClass when you install a release.
 {{- end }}
-{{- end }}
-
-{{- $maxmemory := dig "maxmemory" "" (.Values.config | default dict) | toString | lower }}
-{{- $limit := ((.Values.resources).limits).memory }}
-{{- $wanted := include "skein.bytes" (list $maxmemory (dict "" 1 "b" 1 "k" 1e3 "m" 1e6 "g" 1e9 "kb" 1024 "mb" 1048576 "gb" 1073741824)) | int64 }}
-{{- $allowed := include "skein.bytes" (list $limit (dict "" 1 "m" 0.001 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776)) | int64 }}
-{{- if and $allowed (ge $wanted $allowed) }}
-
-WARNING: config.maxmemory ({{ div $wanted 1048576 }} MiB) is not below resources.limits.memory ({{ div $allowed 1048576 }} MiB), so a pod that fills up is killed. Keep the limit at about twice maxmemory.
 {{- end }}
 
 {{- if and .Values.tls.enabled (not .Values.tls.existingSecret) }}
