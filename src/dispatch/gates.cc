@@ -28,6 +28,7 @@ constexpr ShutGate kRefusals[] = {
     {gate::kReceivesPushes, {}},  // worded for the command
     {gate::kStale, errors::kMasterDown},
     {gate::kLoading, errors::kLoading},
+    {gate::kNoData, errors::kReplicaHasNoData},
 };
 
 // In RESP2 nothing tells a message from a reply.

@@ -9,6 +9,7 @@
 
 #include <skein/base/text.h>
 #include <skein/base/wire_words.h>
+#include <skein/replication/primary_recovery.h>
 #include <skein/replication/valkey_version.h>
 #include <skein/resp/login.h>
 #include <skein/resp/missing_acl_rule.h>
@@ -91,13 +92,45 @@ void PrimaryLinkMachine::on_answer(std::string line, const std::optional<Place>&
       if (!knows_probed_command(line))
         introducing.modules.lacked.add(kBuiltinModules.size() - 1 - introducing.open.size());
       break;
+    case Question::kOffer: on_offer_answer(line, effects); break;
+    case Question::kDataset: on_dataset_answer(line, now, effects); break;
     case Question::kPsync: on_psync_answer(line, place, now, effects); break;
   }
   const auto* still = std::get_if<Introducing>(&phase_);
   if (still == nullptr) rejection_ = rejection_in(line);
   if (still == nullptr || !still->open.empty() || question == Question::kPsync) return;
   primary_modules_ = still->modules;
+  if (still->wants_offer && place) return offer(*place, effects);
   ask(place, effects);
+}
+
+void PrimaryLinkMachine::offer(const Place& place, Effects& effects) {
+  auto& introducing = std::get<Introducing>(phase_);
+  introducing.wants_offer = false;
+  introducing.open.push_back(Question::kOffer);
+  const RecoveryOffer own{{place.id, place.offset, place.last_write.value_or(place.offset)},
+                          !place.last_write};
+  std::string bytes;
+  request_text::append(bytes, {"REPLCONF", wire_words::kRecoveryOffer, own.encode()});
+  effects.emplace_back(Send{std::move(bytes)});
+}
+
+// After any other answer, PSYNC follows. The primary refuses it until its recovery has ended.
+void PrimaryLinkMachine::on_offer_answer(std::string_view line, Effects& effects) {
+  if (!line.starts_with('+') || line.substr(1) != wire_words::kSendDataset) return;
+  say(effects, Say::Level::kNotice,
+      "The primary has crashed and lacks writes that this replica has. Sending it this replica's dataset");
+  primary_was_down_ = true;
+  std::get<Introducing>(phase_).open.push_back(Question::kDataset);
+  effects.emplace_back(SendDataset{});
+}
+
+void PrimaryLinkMachine::on_dataset_answer(const std::string& line, MonoTime now, Effects& effects) {
+  primary_was_down_ = true;
+  if (!line.starts_with('+'))
+    return fail(fmt::format("The primary did not accept this replica's dataset: {}", line), now, effects);
+  say(effects, Say::Level::kNotice, "The primary has received this replica's dataset");
+  retry(now, effects);
 }
 
 void PrimaryLinkMachine::on_capabilities_answer(std::string_view line) {
@@ -105,6 +138,7 @@ void PrimaryLinkMachine::on_capabilities_answer(std::string_view line) {
   auto& introducing = std::get<Introducing>(phase_);
   for_each_listed(line, ' ', [&](std::string_view word) {
     if (word == wire_words::kKeepsEmptiedRoot) introducing.modules.keeps_emptied_root = true;
+    if (word == wire_words::kRecovery) introducing.wants_offer = settings_.offers_recovery;
     if (!word.starts_with(wire_words::kModulesAre)) return;
     introducing.has_listed_modules = true;
     introducing.modules.lacked =
@@ -157,6 +191,8 @@ void PrimaryLinkMachine::introduce(bool logs_in, Effects& effects) {
   if (settings_.may_be_promoted && !settings_.listener_key.empty())
     introduction.insert(introduction.end(),
                         {"capa", std::string(wire_words::kListenerKeyIs) + settings_.listener_key});
+  if (settings_.offers_recovery)
+    introduction.insert(introduction.end(), {"capa", std::string(wire_words::kRecovery)});
   request_text::append(bytes, introduction);
   open.push_back(Question::kPort);
   if (!settings_.announced_ip.empty()) {

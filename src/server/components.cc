@@ -132,6 +132,7 @@ void Components::on_closed(Session& session) {
   tracking.stop(session);
   monitors.forget(session);
   dry_runs.on_closed(session);
+  crash_recovery.on_closed(session);
   shared_requests.on_closed(session);
   slot_migrations.on_closed(session);
 }
@@ -199,7 +200,8 @@ void Components::finish_shutdown() {
   if (stopping.handed_over) role.cluster().carry_out_effects(true);
   seal.finish();
   if (!seal.is_stuck() && !append_only.is_stuck() && !loading.is_loading()) backlog_file.save();
-  loaded_files.on_shutdown();
+  // A primary that is stopped during its recovery resumes it at the next start.
+  loaded_files.on_shutdown(/*keeps_replica_note=*/crash_recovery.is_under_way());
   append_only.on_shutdown();
   stop_serving();
   if (!config->pidfile.empty()) log.notice("Removing the pid file.");
@@ -209,6 +211,7 @@ void Components::finish_shutdown() {
 
 void Components::stop_serving() {
   acceptor.stop_listening();
+  crash_recovery.stop();
   replication.stop();
   turns.close_all();
   if (role.is_on_bus()) role.cluster().stop();

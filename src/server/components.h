@@ -80,6 +80,7 @@
 #include "shutdown/shutdown.h"
 #include "shutdown/shutdown_state.h"
 #include "startup/backlog_file.h"
+#include "startup/crash_recovery.h"
 #include "startup/loaded_files.h"
 #include "startup/startup_loader.h"
 #include "startup/sync_file.h"
@@ -208,6 +209,14 @@ struct Components final : private ClosingListener {
   // These components start, stop, configure and monitor the node.
   StartupLoader loader{{config, log, keyspace, role, facts, turn, loading, snapshots, replication,
                         append_only, sentinels, loaded_files, loaded_keys, sync_file, backlog_file}};
+  CrashRecovery crash_recovery{{loop,
+                                {config, keyspace, snapshots, loading, log, jobs, *replication_owner, turn},
+                                role,
+                                sessions,
+                                replication,
+                                append_only,
+                                sentinels,
+                                loaded_files}};
   FinalSave final_save{{config, log, process, keyspace, role, loading, snapshots, replication, append_only,
                         loaded_keys, stopping}};
   ReplicaWait replica_wait{

@@ -94,8 +94,10 @@ Result<void> Daemon::start() {
 
 int Daemon::run() {
   node_.turn.begin();
-  node_.loader.load(
-      [this](const Result<void>& loaded) { loaded ? become_ready() : give_up(loaded.error().message()); });
+  node_.loader.load([this](const Result<void>& loaded) {
+    if (!loaded) return give_up(loaded.error().message());
+    node_.crash_recovery.begin([this] { become_ready(); });
+  });
   node_.loop.run();
   leave_data(node_.keyspace);
   return exit_code_;

@@ -102,6 +102,7 @@ class Replica {
   }
   void carry_out(const Acknowledge&) { expect(link_.acknowledges(), "somebody takes acknowledgements"); }
   void carry_out(const TakeOverAnswered&) {}
+  void carry_out(const SendDataset&) {}
   void carry_out(const Say& effect) {
     expect(std::none_of(effect.text.begin(), effect.text.end(),
                         [](char c) { return c == '\n' || c == 0x1b; }),

@@ -44,6 +44,13 @@ inline constexpr std::string_view kSuccessorCheck = "successor-check";
 inline constexpr std::string_view kListenerKeyIs = "listener-key=";
 // `HELLO 2 listener-proof <nonce>` returns the result of prove_listener(), and needs no login.
 inline constexpr std::string_view kListenerProof = "listener-proof";
+// A replica with this capability can give its data to a primary that has crashed. Such a primary adds the
+// word to its list of modules. The replica then sends the REPLCONF option kRecoveryOffer, and after the reply
+// kSendDataset its snapshot, in kRecoveryData options. The last of these is empty, and only it gets a reply.
+inline constexpr std::string_view kRecovery = "recovery";
+inline constexpr std::string_view kRecoveryOffer = "recovery-offer";
+inline constexpr std::string_view kSendDataset = "SEND";
+inline constexpr std::string_view kRecoveryData = "recovery-data";
 // A primary sends its slot migration marks to its replicas after this prefix.
 inline constexpr std::string_view kMigrationMarksAre = "slot-migration=";
 // A synchronous primary with several replicas sends its commit offset after this prefix.

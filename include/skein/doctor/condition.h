@@ -88,6 +88,9 @@ struct NodeCondition {
 
   // Conditions that block or reject clients.
   std::optional<int> loading_percent;  // Set while the dataset is loading and clients get LOADING.
+  // Set while a crashed primary recovers. It is the replica that is being copied, or empty during the wait.
+  std::optional<std::string> recovers_from;
+  bool awaits_first_sync = false;  // This replica has no data yet, and answers reads of keys with LOADING.
   struct Pause {
     bool of_all = false;  // Reads are paused as well as writes.
     milliseconds left{};

@@ -55,6 +55,9 @@ struct Acknowledge {};  // tell the primary how far we are
 struct TakeOverAnswered {
   bool taken;
 };
+// Send a snapshot to the primary, which has crashed and lacks writes. Close abandons it. The owner reports
+// its progress with note_heard(), and a failure with on_lost().
+struct SendDataset {};
 struct Say {
   enum class Level : std::uint8_t { kNotice, kWarning };
   Level level;
@@ -67,7 +70,7 @@ using LinkEffect =
     std::variant<link_effect::Connect, link_effect::Close, link_effect::Send, link_effect::BeginFullSync,
                  link_effect::Payload, link_effect::PayloadComplete, link_effect::AbandonFullSync,
                  link_effect::Continue, link_effect::Stream, link_effect::Acknowledge,
-                 link_effect::TakeOverAnswered, link_effect::Say>;
+                 link_effect::TakeOverAnswered, link_effect::SendDataset, link_effect::Say>;
 
 class PrimaryLinkMachine {
  public:
@@ -80,12 +83,15 @@ class PrimaryLinkMachine {
     bool may_be_promoted = true;       // Otherwise the primary need not check this replica.
     // The password is this node's requirepass, which is not sent to a primary that answers PING without it.
     bool is_password_implied = false;
-    std::string listener_key{};  // See prove_listener().
+    std::string listener_key{};    // See prove_listener().
+    bool offers_recovery = false;  // The owner carries out SendDataset.
   };
   // The place in a history that this node holds, and wants to go on from.
   struct Place {
     ReplicationId id;
     ReplOffset offset;
+    // Where the last write ends. It is empty if the data may differ from the stream.
+    std::optional<ReplOffset> last_write{};
   };
   enum class Stage : std::uint8_t { kNone, kWaiting, kConnecting, kHandshake, kSyncing, kConnected };
   // Views in effects are good until the next event.
@@ -163,6 +169,8 @@ class PrimaryLinkMachine {
     kVersion,
     kRedis8,
     kModule,
+    kOffer,
+    kDataset,
     kPsync
   };
 
@@ -177,6 +185,8 @@ class PrimaryLinkMachine {
     std::vector<Question> open;   // answers to come, in order
     bool asked_for_more = false;  // PSYNC named a place
     bool has_listed_modules = false;
+    bool wants_offer =
+        false;  // The primary is recovering from a crash, and has not had this replica's offer.
     PrimaryModules modules{};
   };
   struct AwaitingPayload {
@@ -213,6 +223,9 @@ class PrimaryLinkMachine {
   void on_pong(const std::string& line, MonoTime now, Effects& effects);
   void on_capabilities_answer(std::string_view line);
   void on_version_answer(std::string_view line, Effects& effects);
+  void offer(const Place& place, Effects& effects);
+  void on_offer_answer(std::string_view line, Effects& effects);
+  void on_dataset_answer(const std::string& line, MonoTime now, Effects& effects);
   void on_auth_answer(const std::string& line, MonoTime now, Effects& effects);
   void on_psync_answer(const std::string& line, const std::optional<Place>& place, MonoTime now,
                        Effects& effects);

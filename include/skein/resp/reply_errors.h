@@ -82,6 +82,9 @@ inline constexpr std::string_view kWrongPass =
     "WRONGPASS invalid username-password pair or user is disabled.";
 inline constexpr std::string_view kExecAbort = "EXECABORT Transaction discarded because of previous errors.";
 inline constexpr std::string_view kLoading = "LOADING Redis is loading the dataset in memory";
+inline constexpr std::string_view kReplicaHasNoData =
+    "LOADING This replica has no data yet, because it has not synced with its primary";
+inline constexpr std::string_view kNoRecoveryCopy = "ERR This server has not asked for the replica's dataset";
 inline constexpr std::string_view kReadOnlyReplica = "READONLY You can't write against a read only replica.";
 inline constexpr std::string_view kMasterDown =
     "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";

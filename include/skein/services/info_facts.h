@@ -94,6 +94,8 @@ struct InfoFacts {
   std::string kept_copy_error;
   bool keeps_copy_if_demoted = false;
   bool has_outdated_dataset = false;
+  bool awaits_first_sync = false;
+  std::string crash_recovery;  // The state of a standalone primary's recovery, or empty.
   std::vector<FlawedReplica> flawed_replicas;
   std::uint64_t cluster_links_memory = 0;
   std::uint64_t uncounted_memory = 0;  // by maxmemory

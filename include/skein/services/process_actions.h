@@ -39,6 +39,17 @@ class ProcessActions {
 
   // Called after REPLICAOF NO ONE, also on a primary, and when a forced CLUSTER FAILOVER is accepted.
   virtual void on_told_to_be_primary(bool /*by_sentinel*/) {}
+  // Returns whether this primary has crashed, and is waiting for its replicas or copying the data of one.
+  [[nodiscard]] virtual bool is_recovering() const { return false; }
+  // Takes an encoded RecoveryOffer, and returns true if the replica must send its dataset. The caller must
+  // have checked that the client may replicate.
+  [[nodiscard]] virtual bool on_recovery_offer(const Session& /*replica*/, std::string_view /*offer*/) {
+    return false;
+  }
+  // Takes the next part of that dataset, or its end if `bytes` is empty. Returns false if it is not wanted.
+  [[nodiscard]] virtual bool on_recovery_data(const Session& /*replica*/, std::string_view /*bytes*/) {
+    return false;
+  }
 
   // Frees `count` flushed keys or scripts on another thread. `data` must be their only owner. If `waiter` is
   // a client, its replies and further commands wait until the memory is free.

@@ -34,6 +34,7 @@ struct ReplicaSession {
   bool wants_id_offset = false;     // capa id-offset
   bool is_skein = false;            // capa skein: it reads all core types that this node writes
   bool is_checkable = false;        // capa successor-check
+  bool offers_recovery = false;     // capa recovery
   std::optional<int> valkey_major;  // version; a Skein tells one, too
   int valkey_minor = 0;
   NodeId source;  // capa source=: the member of its cluster that it takes this node for

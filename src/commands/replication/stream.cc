@@ -76,6 +76,7 @@ Option read_capability(Call& call, std::size_t at) {
   if (call.arg(at).starts_with(wire_words::kListenerKeyIs))
     introduced(call).listener_key =
         call.arg(at).substr(wire_words::kListenerKeyIs.size(), kListenerKeyDigits);
+  if (call.is_word(at, wire_words::kRecovery)) introduced(call).offers_recovery = true;
   if (call.is_word(at, wire_words::kIdOffsetCapability)) introduced(call).wants_id_offset = true;
   if (call.arg(at).starts_with(wire_words::kSourceIs))
     introduced(call).source =
@@ -205,18 +206,40 @@ Option read_filter(Call& call, std::size_t at) {
   return Option::kTaken;
 }
 
-// The asking primary would need PSYNC after a failover.
-Option answer_successor_check(Call& call) {
+// Returns whether the client's user may run PSYNC, and replies with an error if it may not.
+bool check_may_replicate(Call& call) {
   static constexpr std::string_view kPsync[] = {"psync", "?", "-1"};
   const Services& services = services_of(call);
-  const Command* const psync = services.commands.resolve(kPsync);
-  if (psync != nullptr &&
-      !check_permissions(services.access.effective_user(call.session), *psync, kPsync).allows()) {
-    call.reply.error("NOPERM this user has no permissions to run the 'psync' command");
-  } else {
-    call.reply.status(services.process.successor_report().encode());
-  }
+  const Command* const psync = services.commands.resolve_original(kPsync);
+  if (psync == nullptr ||
+      check_permissions(services.access.effective_user(call.session), *psync, kPsync).allows())
+    return true;
+  call.reply.error("NOPERM this user has no permissions to run the 'psync' command");
+  return false;
+}
+
+// The asking primary would need PSYNC after a failover.
+Option answer_successor_check(Call& call) {
+  if (check_may_replicate(call)) call.reply.status(services_of(call).process.successor_report().encode());
   return Option::kEndsCall;
+}
+
+Option read_recovery_offer(Call& call, std::size_t at) {
+  if (!check_may_replicate(call)) return Option::kRefused;
+  if (call.origin != CallOrigin::kClient ||
+      !services_of(call).process.on_recovery_offer(call.session, call.arg(at)))
+    return Option::kTaken;
+  call.reply.status(wire_words::kSendDataset);
+  return Option::kEndsCall;
+}
+
+Option read_recovery_data(Call& call, std::size_t at) {
+  if (call.origin != CallOrigin::kClient ||
+      !services_of(call).process.on_recovery_data(call.session, call.arg(at))) {
+    call.reply.error(errors::kNoRecoveryCopy);
+    return Option::kRefused;
+  }
+  return call.arg(at).empty() ? Option::kTaken : Option::kEndsCall;
 }
 
 Option read_option(Call& call, std::size_t at) {
@@ -230,6 +253,8 @@ Option read_option(Call& call, std::size_t at) {
   if (call.is_word(at, "sync-token")) return read_sync_token(call, at + 1);
   if (call.is_word(at, "version")) return read_version(call, at + 1);
   if (call.is_word(at, wire_words::kSuccessorCheck)) return answer_successor_check(call);
+  if (call.is_word(at, wire_words::kRecoveryOffer)) return read_recovery_offer(call, at + 1);
+  if (call.is_word(at, wire_words::kRecoveryData)) return read_recovery_data(call, at + 1);
   // Redis 8 would do without compression and checksum, and takes a snapshot that has them.
   if (call.is_word(at, "rdb-no-compress") || call.is_word(at, "rdb-no-checksum"))
     return read_switch(call, at + 1) ? Option::kTaken : Option::kRefused;
@@ -253,6 +278,7 @@ void replconf(Call& call) {
   std::string answer = fmt::format("OK {}{}", wire_words::kModulesAre, ModuleSet::all().names());
   if (services_of(call).replication.stream_keeps_emptied_root())
     answer += fmt::format(" {}", wire_words::kKeepsEmptiedRoot);
+  if (services_of(call).process.is_recovering()) answer += fmt::format(" {}", wire_words::kRecovery);
   call.reply.status(answer);
 }
 

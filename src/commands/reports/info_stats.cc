@@ -127,6 +127,8 @@ void write_persistence_section(const InfoSource& from, InfoText& to) {
     to.field("kept_copy_error", error + ". Free disk space or make the directory writable");
   if (from.facts.keeps_copy_if_demoted) to.field("keeps_copy_if_demoted", 1);
   if (from.facts.has_outdated_dataset) to.field("dataset_outdated", 1);
+  if (from.facts.awaits_first_sync) to.field("awaits_first_sync", 1);
+  if (!from.facts.crash_recovery.empty()) to.field("crash_recovery", from.facts.crash_recovery);
   if (!from.services.config->is_on_bus()) {
     const ReplicationFacts stream = from.services.replication.replication_facts();
     to.field("dataset_last_write_offset", stream.last_write.value);

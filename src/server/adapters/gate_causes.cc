@@ -5,6 +5,27 @@
 
 namespace skein {
 
+namespace {
+
+// Returns whether this replica would answer that its primary's keys do not exist. A file without keys does
+// not count as data, because a replica that is stopped before its first sync saves one.
+bool awaits_first_sync(const Role& role, const Replication& replication, Keyspace& keyspace) {
+  if (!role.is_replica()) return false;
+  if (!role.is_in_cluster()) return replication.has_never_had_link() && !replication.has_replica_data();
+  if (replication.primary_silence() != milliseconds::max()) return false;
+  if (keyspace.total_keys() == 0) return true;
+  // A replica that has moved to another shard still has the keys of the previous one.
+  const Topology& topology = role.cluster().node().topology();
+  const NodeIndex primary = topology.self().primary;
+  if (!keyspace.context().rules.cluster_mode || primary.is_none()) return false;
+  bool has_keys = false;
+  topology.slots_of(primary).for_each(
+      [&](Slot slot) { has_keys = has_keys || keyspace.db(0).count_in_slot(slot) > 0; });
+  return !has_keys;
+}
+
+}  // namespace
+
 void Components::refresh_gates() {
   gates.set(GateCause::kDebugGuarded, !access.allows_everybody(Guarded::kDebug));
   facts.file_trouble = append_only.write_error();
@@ -44,6 +65,10 @@ void Components::update_role_causes() {
   gates.set(GateCause::kReadOnlyReplica, replica && config->replica_read_only);
   gates.set(GateCause::kPrimaryLost,
             replica && !config->replica_serve_stale_data && !replication.is_link_up());
+  const bool lacks_data = role_changes.has_begun() && awaits_first_sync(role, replication, keyspace);
+  if (lacks_data && !gates.holds(GateCause::kAwaitsFirstSync))
+    log.notice("This replica has no data of its primary yet. Reads of keys get LOADING until it has synced");
+  gates.set(GateCause::kAwaitsFirstSync, lacks_data);
   gates.set(GateCause::kResigned, resigned);
   gates.set(GateCause::kFewReplicas, !replica && !resigned && !replication.has_enough_replicas(facts.now));
 }

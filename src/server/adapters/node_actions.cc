@@ -23,6 +23,13 @@ class NodeActions final : public Adapter<ProcessActions> {
     node_->role_changes.end_resignation();
     by_sentinel ? node_->sync_file.on_promoted() : node_->sync_file.accept_data();
   }
+  [[nodiscard]] bool is_recovering() const override { return node_->crash_recovery.is_under_way(); }
+  bool on_recovery_offer(const Session& replica, std::string_view offer) override {
+    return node_->crash_recovery.on_recovery_offer(replica, offer);
+  }
+  bool on_recovery_data(const Session& replica, std::string_view bytes) override {
+    return node_->crash_recovery.on_recovery_data(replica, bytes);
+  }
   void free_later(std::shared_ptr<void> data, std::size_t count, Session* waiter) override {
     // Flushes finish in order, so their sequence numbers serve as offsets.
     const ReplOffset number{++flushes_};
@@ -96,6 +103,7 @@ class NodeActions final : public Adapter<ProcessActions> {
     node_->network_report.fill(report, wanted...);
     node_->durability_report.fill(report);
     node_->replica_checks.fill(report);
+    node_->crash_recovery.fill(report);
     return report;
   }
 

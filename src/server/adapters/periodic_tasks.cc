@@ -56,6 +56,7 @@ void Components::add_periodic_tasks() {
   cron.add(kEveryTick, [this](MonoTime now) { snapshots.on_cron(now); });
   cron.add(kEveryTick, [this](MonoTime) { replication.on_cron(facts.now); });
   cron.add(kEveryTick, [this](MonoTime now) { append_only.on_cron(now); });
+  cron.add(kEveryTick, [this](MonoTime) { crash_recovery.on_cron(); });
   cron.add(kEveryTick, [this](MonoTime) { fingerprints.update(); });
   cron.add(kEveryTick, [this](MonoTime) { shared_applier.update(); });
   cron.add(kEveryTick, [this](MonoTime) { retired_settings.update(); });

@@ -12,6 +12,7 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
   void on_replication_changed() override {
     if (node_->replication.follows_primary() && node_->replication.is_link_up())
       node_->sync_file.accept_data();
+    node_->crash_recovery.update_note();
     node_->refresh_gates();
   }
 
@@ -30,6 +31,8 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
   void on_acknowledged() override { node_->shutdown.update(); }
 
   bool plan_replacement(const ReceivedSync& sync) override {
+    // A file without a position predates the primary's replicas, so their data continues it.
+    if (node_->crash_recovery.is_under_way() && !node_->replication.dataset().has_history()) return false;
     return node_->discarded_data.plan_replacement(sync);
   }
 

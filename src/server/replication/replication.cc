@@ -17,6 +17,9 @@ namespace skein {
 
 namespace {
 
+// How long the log keeps more of the stream for replicas that are about to reconnect.
+constexpr seconds kReserveTime{10};
+
 // Returns the metadata of a file or full sync whose data ends at `offset` of the stream `id`.
 StoredPosition stored_position(const ReplicationId& id, ReplOffset offset, const RdbFacts& facts) {
   StoredPosition stored{.id = id,
@@ -95,7 +98,19 @@ void Replication::on_continued(const link_effect::Continue& resync) {
 
 void Replication::start() {
   const PrimaryAddress& primary = parts_.config->replicaof;
+  has_never_had_link_ = !primary.host.empty();
   if (!primary.host.empty()) (void)follow(primary.host, primary.port);
+}
+
+void Replication::on_recovered(const DataStamp& data, const RdbFacts& facts) {
+  on_new_data(data.id, data.offset, facts);
+  // A replica that is absent may have more of that stream, so new writes need a new ID. This must not count
+  // as a promotion, or that replica would take its writes for a tail and might not keep them.
+  history_.rename(make_unversioned_id(random_), data.offset);
+  feed_.forget_database();
+  refresh_feed();
+  reserve_until_ = read_boot_clock() + kReserveTime;
+  update_reserve();
 }
 
 void Replication::on_loaded(const RdbFacts& facts, bool as_replica) {
@@ -126,7 +141,6 @@ void Replication::follow_id_grant() {
 }
 
 void Replication::expect_reconnects() {
-  constexpr seconds kReserveTime{10};
   if (replicas_.count() == 0) return;
   reserve_until_ = read_boot_clock() + kReserveTime;
   update_reserve();
@@ -274,6 +288,7 @@ void Replication::stop_following() {
   if (!follows_primary()) return;
   const std::string primary = fmt::format("{}:{}", link_->host(), link_->port());
   if (!link_->stop()) return;  // later
+  has_never_had_link_ = false;
   replicas_.inherit_oldest_peer(std::exchange(primary_oldest_peer_, PeerAge::kCurrent), primary);
   owner_.on_following({});
   const ReplicationId previous = history_.id;
@@ -327,6 +342,7 @@ void Replication::on_primary_module_peers(std::string_view text) {
 }
 
 void Replication::on_link_changed() {
+  if (link_->is_up()) has_never_had_link_ = false;
   on_primary_module_peers({});
   if (handover_.state() == Handover::State::kInProgress && link_->is_up()) {
     replicas_.redirect_blocked_clients(link_->host(), link_->port());

@@ -16,6 +16,7 @@
 namespace skein {
 
 void DurabilityReport::fill(InfoFacts& facts) const {
+  facts.awaits_first_sync = (parts_.facts.gates & gate::kNoData) != 0;
   facts.sync = parts_.sync_commit.figures();
   if (facts.sync) parts_.read_lease.fill(*facts.sync);
 }
@@ -38,6 +39,7 @@ void DurabilityReport::fill(NodeCondition& node) const {
     const std::uint64_t total = std::max<std::uint64_t>(files.loading_total_bytes, 1);
     node.loading_percent = static_cast<int>(std::min(100 * files.loading_loaded_bytes / total, 100UL));
   }
+  node.awaits_first_sync = (parts_.facts.gates & gate::kNoData) != 0;
   node.is_failing_over = parts_.replication.is_failing_over();
   fill_replication(node);
   const std::string errors = node.aof_error + node.kept_copy_error + parts_.snapshots.last_error() +

@@ -42,7 +42,7 @@ class InputFile {
     const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     if (descriptor < 0) return system_error("open");
     InputFile file(descriptor);
-    struct stat facts {};
+    struct stat facts{};
     if (::fstat(descriptor, &facts) != 0) return system_error("stat");
     if (S_ISDIR(facts.st_mode)) return Error(std::strerror(EISDIR)).within("open");
     file.size_ = static_cast<std::uint64_t>(facts.st_size);
@@ -158,6 +158,16 @@ void Loading::end_foreign(std::uint64_t keys, std::uint64_t expired) {
   changed_();
 }
 
+void Loading::hold(Hold what) {
+  if (hold_ == what) return;
+  if (hold_ == Hold::kNothing && !loading_) {
+    total_bytes_ = loaded_bytes_ = 0;
+    since_ = read_wall_clock();
+  }
+  hold_ = what;
+  changed_();
+}
+
 void Loading::tell_remarks(std::string_view source, const RdbLoader& loader) {
   for (const std::string& remark : loader.remarks()) log_.warning(fmt::format("{}: {}", source, remark));
 }
@@ -165,7 +175,7 @@ void Loading::tell_remarks(std::string_view source, const RdbLoader& loader) {
 const RdbFacts* Loading::file_facts() const { return job_ ? &job_->loader.facts() : nullptr; }
 
 void Loading::fill(PersistenceFacts& facts) const {
-  facts.loading = loading_ && !beside_;
+  facts.loading = shuts_gate();
   facts.loading_beside = loading_ && beside_;
   facts.loading_since = since_.value / 1000;
   facts.loading_total_bytes = total_bytes_;

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <skein/disk/directory_sync.h>
 #include <skein/disk/dump_target.h>
 #include <skein/disk/save_record.h>
 #include <skein/persist/rdb_writer.h>
@@ -20,20 +21,24 @@ namespace skein {
 
 namespace {
 
-// The state that one process leaves to the next. After a crash, only `is_placed` can be set.
+// The state that one process leaves to the next. After a crash, only `is_placed` and `note` can be set.
 struct FilesState {
   bool is_placed = false;  // The data is still that of a placed file, even if it has been saved again.
   bool was_primary = false;
   AppendOnly::Extent aof{};
+  ReplicaNote note{};  // Release 0.4.0 drops it, so it cannot be outdated after a downgrade.
 
   static FilesState read(const std::string& path) {
     FilesState state;
+    std::string id;
     std::istringstream(read_save_record(path)) >> state.is_placed >> state.was_primary >> state.aof.first >>
-        state.aof.second;
+        state.aof.second >> id >> state.note.replicas;
+    state.note.id = ReplicationId::parse(id).value_or(ReplicationId{});
     return state;
   }
   void write(const std::string& path) const {
-    write_save_record(path, fmt::format("{:d} {:d} {} {}", is_placed, was_primary, aof.first, aof.second));
+    write_save_record(path, fmt::format("{:d} {:d} {} {} {} {}", is_placed, was_primary, aof.first,
+                                        aof.second, note.id.view(), note.replicas));
   }
 };
 
@@ -118,7 +123,8 @@ void LoadedFiles::on_loaded() {
   is_from_replica_start_ =
       (parts_.role.is_replica() || !parts_.settings.replicaof.host.empty()) && !is_from_stopped_primary_;
   if (!needs_records()) return;
-  FilesState{.is_placed = is_placed_}.write(state_path());
+  note_ = FilesState::read(state_path()).note;
+  FilesState{.is_placed = is_placed_, .note = note_}.write(state_path());
   if (!parts_.settings.dbfilename.empty()) DumpOrigins::start_record(parts_.snapshots.path());
 }
 
@@ -128,7 +134,7 @@ void LoadedFiles::adopt() {
     const std::string path = parts_.snapshots.path();
     if (is_rdb_in_place() && parts_.snapshots.dumps().origin_of(path) == DumpOrigin::kOwn)
       parts_.snapshots.dumps().record(path, DumpOrigin::kOwn);
-    FilesState{}.write(state_path());
+    FilesState{.note = note_}.write(state_path());
   }
   rdb_.reset();
 }
@@ -156,12 +162,20 @@ void LoadedFiles::on_cron() {
     adopt();
 }
 
-void LoadedFiles::on_shutdown() {
+void LoadedFiles::set_replica_note(const ReplicaNote& note) {
+  if (std::exchange(note_, note) == note) return;
+  FilesState{.is_placed = is_placed_, .note = note_}.write(state_path());
+  // The note must survive a power failure. If it is lost, the replica still keeps a copy of its data.
+  (void)sync_folder_of(state_path());
+}
+
+void LoadedFiles::on_shutdown(bool keeps_replica_note) {
   if (!changes_at_load_ || !needs_records()) return;
   on_cron();
   FilesState{.is_placed = is_placed_,
              .was_primary = !parts_.role.is_replica() || is_from_stopped_primary(),
-             .aof = parts_.append_only.extent()}
+             .aof = parts_.append_only.extent(),
+             .note = keeps_replica_note ? note_ : ReplicaNote{}}
       .write(state_path());
 }
 

@@ -9,6 +9,7 @@
 
 #include <skein/base/ids.h>
 #include <skein/disk/file_stamp.h>
+#include <skein/replication/primary_recovery.h>
 
 namespace skein {
 
@@ -45,7 +46,12 @@ class LoadedFiles {
   void adopt();
   void on_replaced();  // A full sync is replacing the data.
   void on_cron();
-  void on_shutdown();
+  void on_shutdown(bool keeps_replica_note);
+
+  // Returns the note on disk, which is the previous process's until set_replica_note() replaces it.
+  [[nodiscard]] const ReplicaNote& replica_note() const { return note_; }
+  // Writes and fsyncs the note if it has changed.
+  void set_replica_note(const ReplicaNote& note);
 
   [[nodiscard]] bool is_placed() const { return is_placed_; }
   [[nodiscard]] bool is_from_stopped_primary() const { return is_from_stopped_primary_ && !has_changed(); }
@@ -68,6 +74,7 @@ class LoadedFiles {
   bool is_placed_ = false;
   bool is_in_new_directory_ = false;
   ReplicationId recorded_id_;
+  ReplicaNote note_;
   bool is_from_stopped_primary_ = false;
   bool is_from_replica_start_ = false;
 };

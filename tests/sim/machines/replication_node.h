@@ -231,6 +231,7 @@ class ReplicationNode {
   void carry_out(const link_effect::Stream& effect);
   void carry_out(const link_effect::Acknowledge& effect);
   void carry_out(const link_effect::TakeOverAnswered& /*effect*/) {}
+  void carry_out(const link_effect::SendDataset& /*effect*/) {}
   void carry_out(const link_effect::Say& effect) { owner_.log(effect.text); }
   [[nodiscard]] StreamProgress read_progress();
   void send_ack(const StreamProgress& progress);

@@ -64,6 +64,7 @@ class Linked : public testing::Test {
   void note(const link_effect::Stream& effect) { stream += effect.bytes; }
   void note(const Acknowledge&) { told.emplace_back("acknowledge"); }
   void note(const TakeOverAnswered& effect) { told.emplace_back(effect.taken ? "taken" : "refused"); }
+  void note(const SendDataset&) { told.emplace_back("send dataset"); }
   void note(const Say& effect) { said += effect.text + "\n"; }
 
   void feed(std::string_view bytes, std::size_t piece = SIZE_MAX) {
@@ -85,6 +86,44 @@ class Linked : public testing::Test {
   std::vector<std::string> take_told() { return std::exchange(told, {}); }
   using Told = std::vector<std::string>;
 };
+
+class LinkedToCrashedPrimary : public Linked {
+ protected:
+  void offer() {
+    link.set(
+        {.user = {}, .password = {}, .listening_port = 7001, .announced_ip = {}, .offers_recovery = true});
+    connect();
+    feed("+PONG\r\n+OK\r\n+OK modules=json,bloom recovery\r\n+OK\r\n");
+    take_told();
+  }
+};
+
+TEST_F(LinkedToCrashedPrimary, SendsItsDatasetWhenAskedAndThenReconnects) {
+  place->last_write = ReplOffset{86};
+  offer();
+  EXPECT_TRUE(sent.ends_with(kId + ":100:86:0\r\n")) << sent;
+  feed("+SEND\r\n");
+  EXPECT_TRUE(link.is_primary_down(now)) << "the replica must stay ready";
+  now += 2s;
+  feed(kOk);
+  EXPECT_EQ(take_told(), (Told{"send dataset", "close", "connect"}));
+  EXPECT_FALSE(sent.contains("PSYNC"));
+}
+
+TEST_F(LinkedToCrashedPrimary, AsksForASyncIfItsOfferIsDeclined) {
+  offer();
+  EXPECT_TRUE(sent.ends_with(kId + ":100:100:1\r\n")) << sent;
+  feed(kOk);
+  EXPECT_TRUE(sent.contains("PSYNC"));
+  EXPECT_EQ(take_told(), Told{});
+}
+
+TEST_F(LinkedToCrashedPrimary, OffersNothingWithoutAPosition) {
+  place.reset();
+  offer();
+  EXPECT_FALSE(sent.contains("recovery-offer"));
+  EXPECT_TRUE(sent.contains("PSYNC"));
+}
 
 TEST_F(Linked, SaysWhatRedisSays) {
   link.set(

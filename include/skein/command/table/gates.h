@@ -39,9 +39,10 @@ enum : std::uint32_t {
   kBusy = 1U << 21,  // another call runs long: calls wait, and later are refused
   kReadLease = 1U << 22,  // Commands that use the data must check the read lease (sync-replication).
   kGroup = 1U << 23,      // This node of a replica group is neither its serving primary nor a replica.
+  kNoData = 1U << 26,     // This replica has not got its first dataset, so reads of keys are refused.
   // EXEC has to pass these when one of the calls it would run has to.
   kJudgedByCalls = kPauseWrite | kMemory | kDisk | kFewReplicas | kReadOnly | kStale | kLoading | kLease |
-                   kUnwritten | kRedirect | kReadLease,
+                   kUnwritten | kRedirect | kReadLease | kNoData,
 };
 
 }  // namespace skein::gate

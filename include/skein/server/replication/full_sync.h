@@ -62,6 +62,7 @@ class FullSync : public std::enable_shared_from_this<FullSync> {
     ReplicationId id;                     // of the history that it is announced with
     ReplOffset offset;
     bool is_same_history = false;  // The old data is an earlier state of the new, and is served meanwhile.
+    bool prefers_file = false;  // Ignore repl-diskless-load, so that the data is on disk once it is loaded.
   };
   FullSync(Parts parts, const Source& source, UnixMillis now);
   // Given up unless it was installed: nothing of it stays.

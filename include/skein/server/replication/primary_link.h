@@ -158,6 +158,7 @@ class PrimaryLink final : public std::enable_shared_from_this<PrimaryLink>, publ
 
   void on_socket_up() override;
   void on_socket_read(std::string_view bytes) override;
+  void on_socket_written() override;
   void on_socket_down(const std::string& why) override;
 
   // Carries out effects in order, reads on or executes, tells what has changed.
@@ -174,8 +175,10 @@ class PrimaryLink final : public std::enable_shared_from_this<PrimaryLink>, publ
   void carry_out(const link_effect::Stream& effect);
   void carry_out(const link_effect::Acknowledge& effect);
   void carry_out(const link_effect::TakeOverAnswered& effect);
+  void carry_out(const link_effect::SendDataset& effect);
   void carry_out(const link_effect::Say& effect);
 
+  void send_dataset_part(std::string_view bytes);
   void fail_sync(SyncFailure trouble, const std::string& why);
   void on_installed(FullSync::Installed installed);
   void new_data(const RdbFacts& facts);
@@ -213,6 +216,7 @@ class PrimaryLink final : public std::enable_shared_from_this<PrimaryLink>, publ
   bool reading_ = false;
   bool executing_later_ = false;
   bool registered_ = false;
+  bool is_sending_dataset_ = false;  // The snapshot child is writing for SendDataset.
   // Bytes of the handshake and of payloads. The stream's bytes are read into its own buffer.
   std::vector<char> buffer_;
   std::unique_ptr<JobThread> jobs_;

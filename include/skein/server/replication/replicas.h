@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include <asio/io_context.hpp>
@@ -41,6 +42,10 @@ struct Follower;
 struct History;
 struct NodeFacts;
 struct SyncSnapshot;
+
+// Returns the address that a replica connects from, with the port it listens on. The address that it
+// announces may be another server's.
+[[nodiscard]] std::string origin_of_replica(const Session& session);
 
 class Replicas {
  public:
@@ -132,6 +137,8 @@ class Replicas {
   [[nodiscard]] std::size_t copying_count() const;  // of them, who has no whole data set yet
   // Visits the replicas that have completed their sync.
   void for_each_session(const std::function<void(const ReplicaSession&)>& visit) const;
+  // Returns the origin of each synced replica that could give its data back after a crash.
+  [[nodiscard]] std::vector<std::string> recovery_sources() const;
   [[nodiscard]] std::uint64_t bytes_out() const { return bytes_sent_; }  // since the start, or the last reset
   // With a whole data set, and heard within min-replicas-max-lag.
   [[nodiscard]] std::uint64_t good_count(Now now) const;

@@ -56,6 +56,8 @@ class Replication final : public ReplicationActions,
   void start();
   // Continues the stream at the position of the files that were loaded at startup. `facts` must have one.
   void on_loaded(const RdbFacts& facts, bool as_replica);
+  // Continues as a primary from the dataset that was copied from a replica, which ends at `data`.
+  void on_recovered(const DataStamp& data, const RdbFacts& facts);
   // Applies the cluster's choice of this primary's replication ID. Call it once the data has been loaded, and
   // then after each input to the cluster state machine.
   void follow_id_grant();
@@ -140,6 +142,8 @@ class Replication final : public ReplicationActions,
   [[nodiscard]] bool has_replica_data() const {
     return !is_data_lost() && (primary_silence() != milliseconds::max() || parts_.keyspace.total_keys() > 0);
   }
+  // Returns whether this server has started as a replica, and has neither synced nor been promoted since.
+  [[nodiscard]] bool has_never_had_link() const { return has_never_had_link_; }
   // Since when nothing has come from the primary; max() when its data never has.
   [[nodiscard]] milliseconds primary_silence() const { return link_->silence(); }
   // The primary's data was asked for and is being waited for, or is coming.
@@ -226,6 +230,7 @@ class Replication final : public ReplicationActions,
   PeerAge primary_oldest_peer_ = PeerAge::kCurrent;  // as the stream of the present primary has told
   Handover handover_;
   bool discards_after_loading_ = false;
+  bool has_never_had_link_ = false;
   Rate input_rate_;
   Rate output_rate_;
 };

@@ -2,6 +2,7 @@
 // meanwhile: at start, and after a full sync was received and checked.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -57,10 +58,14 @@ class Loading {
   // Logs what a complete data set was loaded without.
   void tell_remarks(std::string_view source, const RdbLoader& loader);
 
+  // Makes the server behave as if it were loading, also before, between and after actual loads.
+  enum class Hold : std::uint8_t { kNothing, kClients, kClientsAndSaves };
+  void hold(Hold what);
+
   // Something loads, from wherever.
-  [[nodiscard]] bool is_loading() const { return loading_; }
+  [[nodiscard]] bool is_loading() const { return loading_ || hold_ == Hold::kClientsAndSaves; }
   // Commands are answered with -LOADING.
-  [[nodiscard]] bool shuts_gate() const { return loading_ && !beside_; }
+  [[nodiscard]] bool shuts_gate() const { return (loading_ && !beside_) || hold_ != Hold::kNothing; }
   // Returns the metadata that has been read so far from the file that is being loaded, or null.
   [[nodiscard]] const RdbFacts* file_facts() const;
   // Fills the loading_* fields and the last load's figures.
@@ -90,6 +95,7 @@ class Loading {
   std::uint64_t delayed_ = 0;  // keys that have had theirs
   bool loading_ = false;
   bool beside_ = false;
+  Hold hold_ = Hold::kNothing;
   UnixMillis since_{};
   MonoTime begun_{};
   MonoTime told_{};

@@ -25,6 +25,7 @@ std::uint32_t gate_of(GateCause cause) {
     case GateCause::kReadOnlyReplica:
     case GateCause::kResigned: return gate::kReadOnly;
     case GateCause::kPrimaryLost: return gate::kStale;
+    case GateCause::kAwaitsFirstSync: return gate::kNoData;
     case GateCause::kFewReplicas: return gate::kFewReplicas;
     case GateCause::kFewSyncReplicas: return gate::kFewReplicas | gate::kUnwritten;
     case GateCause::kLeaseLapsed: return gate::kLease;

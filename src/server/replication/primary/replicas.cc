@@ -414,6 +414,15 @@ void Replicas::fill(ReplicationFacts& facts, Now now) const {
   facts.net_output_bytes = bytes_sent_;
 }
 
+std::vector<std::string> Replicas::recovery_sources() const {
+  std::vector<std::string> origins;
+  for (const auto& follower : followers_) {
+    if (!follower->doomed && follower->facts().has_data_set() && follower->facts().offers_recovery)
+      origins.push_back(origin_of_replica(follower->session));
+  }
+  return origins;
+}
+
 void Replicas::for_each_session(const std::function<void(const ReplicaSession&)>& visit) const {
   for (const auto& follower : followers_) {
     if (!follower->doomed && follower->facts().has_data_set()) visit(follower->facts());

@@ -94,7 +94,5 @@ struct Follower {
 [[nodiscard]] std::string name_of_replica(const Session& session);
 [[nodiscard]] std::string ip_of_replica(const Session& session);
 [[nodiscard]] std::string real_ip_of(const Session& session);
-// Where it really comes from, with the port it listens on: what it announces may be another's address.
-[[nodiscard]] std::string origin_of_replica(const Session& session);
 
 }  // namespace skein

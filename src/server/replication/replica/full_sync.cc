@@ -57,7 +57,8 @@ FullSync::FullSync(Parts parts, const Source& source, UnixMillis now)
       source_(source),
       now_(now),
       place_(parts_.snapshots.path()),
-      way_(choose_way(parts_.config->repl_diskless_load, parts_.keyspace)) {}
+      way_(source.prefers_file ? Way::kFile
+                               : choose_way(parts_.config->repl_diskless_load, parts_.keyspace)) {}
 
 FullSync::~FullSync() {
   if (stage_ == Stage::kLoading) parts_.loading.abandon();

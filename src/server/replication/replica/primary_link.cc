@@ -15,6 +15,7 @@
 #include <skein/config/config.h>
 #include <skein/resp/request_text.h>
 #include <skein/server/clients/turn.h>
+#include <skein/server/snapshots/snapshots.h>
 #include <skein/session/session_registry.h>
 
 namespace skein {
@@ -26,6 +27,8 @@ constexpr std::size_t kReadAtOnce = 64 * 1024;
 constexpr microseconds kSlice{1000};
 // A primary that does not read is told nothing more: acknowledgements replace each other.
 constexpr std::size_t kMaxUnsent = 64 * 1024;
+// The snapshot for a crashed primary waits while this much of it is unsent.
+constexpr std::size_t kMaxUnsentDataset = std::size_t{1} << 20;
 constexpr std::size_t kUsualAckBytes = 128;
 constexpr std::size_t kMostAckWords = 13;
 
@@ -59,7 +62,8 @@ PrimaryLinkMachine::Settings PrimaryLink::settings_of_link() const {
           .timeout = as_timeout(settings.repl_timeout),
           .may_be_promoted = settings.is_on_bus() || settings.replica_priority != 0,
           .is_password_implied = settings.masterauth_follows_requirepass(),
-          .listener_key = listener_key_};
+          .listener_key = listener_key_,
+          .offers_recovery = !settings.bus_decides_role()};
 }
 
 // Outside a cluster the port is the operator's to name, so the link stays until he has.
@@ -78,7 +82,8 @@ void PrimaryLink::apply_settings() {
 
 std::optional<PrimaryLinkMachine::Place> PrimaryLink::place() const {
   if (history_lost_ || parts_.history.id.is_none()) return std::nullopt;
-  return PrimaryLinkMachine::Place{parts_.history.id, parts_.log.end()};
+  return PrimaryLinkMachine::Place{parts_.history.id, parts_.log.end(),
+                                   has_diverged() ? std::nullopt : std::optional(parts_.log.last_write())};
 }
 
 void PrimaryLink::follow(std::string host, std::uint16_t port) {
@@ -315,6 +320,7 @@ void PrimaryLink::carry_out(const link_effect::Connect&) {
 }
 
 void PrimaryLink::carry_out(const link_effect::Close&) {
+  if (std::exchange(is_sending_dataset_, false)) parts_.snapshots.kill_child();
   if (socket_ != nullptr) socket_->close();
   socket_.reset();
   connected_ = reading_ = false;
@@ -430,6 +436,51 @@ void PrimaryLink::carry_out(const link_effect::Acknowledge&) { acknowledge(); }
 void PrimaryLink::carry_out(const link_effect::TakeOverAnswered& effect) {
   // Taken, the answer is complete when the link is up; a full sync may come before that.
   if (!effect.taken) asking_to_take_over_ = false;
+}
+
+// The link applies no stream meanwhile, so the snapshot has the position that was offered.
+void PrimaryLink::carry_out(const link_effect::SendDataset&) {
+  if (socket_ == nullptr) return;
+  // The primary is down until it has the data, so a running save or rewrite must not delay this.
+  parts_.snapshots.kill_child();
+  // Returns this link while the connection that has asked is still open.
+  const auto link = [weak = weak_from_this(), socket = std::weak_ptr(socket_)] {
+    auto self = weak.lock();
+    if (self != nullptr && (self->socket_ == nullptr || self->socket_ != socket.lock())) self.reset();
+    return self;
+  };
+  const auto on_bytes = [link](std::string_view bytes) {
+    if (const auto self = link(); self != nullptr && !bytes.empty()) self->send_dataset_part(bytes);
+  };
+  const auto want_more = [link] {
+    const auto self = link();
+    return self == nullptr || self->socket_->unsent() < kMaxUnsentDataset;
+  };
+  const auto on_end = [link](const Result<void>& outcome) {
+    const auto self = link();
+    if (self == nullptr) return;
+    self->is_sending_dataset_ = false;
+    if (outcome) return self->send_dataset_part({});
+    self->socket_->fail_later(RespClient::Failure::kWrite,
+                              "the snapshot for the primary failed: " + outcome.error().message());
+  };
+  const auto begun =
+      parts_.snapshots.snapshot_to_stream(parts_.snapshots.own_form(),
+                                          {.on_bytes = on_bytes, .want_more = want_more, .on_end = on_end});
+  is_sending_dataset_ = begun.has_value();
+  if (!begun) on_end(begun);
+}
+
+void PrimaryLink::send_dataset_part(std::string_view bytes) {
+  std::string request;
+  request_text::append(request, {"REPLCONF", wire_words::kRecoveryData, bytes});
+  socket_->send(request);
+}
+
+void PrimaryLink::on_socket_written() {
+  if (!is_sending_dataset_) return;
+  link_.note_heard(read_boot_clock());
+  parts_.snapshots.resume_stream();
 }
 
 void PrimaryLink::carry_out(const link_effect::Say& effect) {

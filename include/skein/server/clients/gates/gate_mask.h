@@ -33,6 +33,7 @@ enum class GateCause : std::uint8_t {
   kReadOnlyReplica,
   kResigned,  // This primary has asked a Sentinel to replace it.
   kPrimaryLost,
+  kAwaitsFirstSync,
   kFewReplicas,
   kFewSyncReplicas,
   kLeaseLapsed,
