@@ -274,8 +274,11 @@ Result<void> AofLoader::cut(const File& file, std::uint64_t whole) const {
   };
   if (!is_last()) return refuse(", and other files follow it");
   // A crash cannot shorten a file that was closed, so this is probably an incomplete copy. A node that can
-  // get the missing writes from a peer starts nevertheless.
-  if (comparison_.is_short && !parts_.settings.is_on_bus() && parts_.settings.replicaof.host.empty()) {
+  // get the missing writes from a peer starts nevertheless. So does one whose file has commands but none of
+  // Skein's annotations, because another program may have written that file since.
+  const bool is_foreign = whole > 0 && replay_->file().reader().secret().empty();
+  const bool has_peer = parts_.settings.is_on_bus() || !parts_.settings.replicaof.host.empty();
+  if (comparison_.is_short && !is_foreign && !has_peer) {
     return refuse(fmt::format(
         ". The file is shorter than at shutdown, so writes are missing. Restore the whole file, or run "
         "'skein-check-aof --fix {}' to accept the loss",

@@ -350,6 +350,14 @@ class AppendOnlyTest(unittest.TestCase):
                 self.start_and_load(server, **options)
                 self.assertIn("db0", server.info("keyspace"))
 
+    def test_aof_that_another_program_wrote_after_a_clean_stop_is_truncated(self):
+        server = self.start_and_load(self.server())
+        server.ask("SET", "old", "x" * 1000)
+        server.terminate()
+        [path] = self.aof_directory(server).glob("*.incr.aof")
+        path.write_bytes((request_bytes("INCR", "new") * 3)[:-1])
+        self.assertEqual(self.start_and_load(server).ask("GET", "new"), b"2")
+
     def start_and_enable_aof(self):
         """Returns a server whose RDB file has one key, and whose AOF, turned on by CONFIG SET, has two."""
         server = self.start_and_load(self.server(appendonly="no", save="3600 1000"))

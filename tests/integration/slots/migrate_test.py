@@ -521,6 +521,32 @@ class SlotsInFlight(unittest.TestCase):
 
 
 @beyond_redis
+class StalledTarget(unittest.TestCase):
+    def test_its_failover_unblocks_the_keys_of_a_migrate_that_timed_out(self):
+        cluster = self.enterContext(Cluster(count=4))
+        source, target, _, replica = cluster.servers
+        cluster.servers.remove(replica)
+        cluster.create(replicas=0)
+        cluster.servers.append(replica)
+        source.ask("CLUSTER", "MEET", replica.host, replica.port)
+        cluster.wait_agreed()
+        replica.ask("CLUSTER", "REPLICATE", own_id(target))
+        cluster.wait_replicated()
+        cluster.wait_agreed()
+        source.ask("SET", TAG, "1")
+        target.ask("CLUSTER", "SETSLOT", slot_of(TAG), "IMPORTING", own_id(source))
+        source.ask("CLUSTER", "SETSLOT", slot_of(TAG), "MIGRATING", own_id(target))
+        target.signal(signal.SIGSTOP)
+        self.addCleanup(target.kill)
+        with source.connect() as client:
+            self.assertEqual(READING, client.request("MIGRATE", target.host, target.port, TAG, 0, 100))
+        waiting = Waiting(source, "GET", TAG)
+        wait_until(lambda: source.info("clients")["blocked_clients"] == "1", 10, "GET to be blocked")
+        replica.ask("CLUSTER", "FAILOVER", "FORCE")
+        self.assertEqual(b"$1\r\n1\r\n", waiting.join())
+
+
+@beyond_redis
 class SetslotIsKept(unittest.TestCase):
     """It is answered before the file has been synced, and nevertheless a kill -9 takes nothing back."""
 
