@@ -2,6 +2,7 @@
 """Tests that a replica does not count as in sync before it completes its first full sync.
 
 This applies to shutdown, WAIT, min-replicas-to-write, FAILOVER and the shutdown handover in a cluster.
+A node that has started or joined as a replica also refuses reads of keys until then.
 """
 
 import os
@@ -13,6 +14,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Cluster, Server, wait_until  # noqa: E402
 from testbed.clusters import nodes, own_id  # noqa: E402
+from testbed.findings import findings  # noqa: E402
 from testbed.replication import link_is_up, wait_link_up  # noqa: E402
 
 # This delay outlasts every test, so a full sync starts only if the server skips the delay.
@@ -124,6 +126,65 @@ class FirstSync(unittest.TestCase):
             client.request("CLIENT", "KILL", "TYPE", "replica")
             wait_until(lambda: client.request("SET", "k", "2") == b"+OK\r\n", 20, "writes with the replica again")
         self.assertEqual("1", primary.info("stats")["sync_full"])
+
+
+class ReadsBeforeTheFirstSync(unittest.TestCase):
+    def start(self, **options):
+        server = Server(**options).start()
+        self.addCleanup(server.stop)
+        return server
+
+    def assert_refuses_reads(self, client):
+        for command in ("GET key", "EXISTS key", "SCAN 0", "KEYS *", "RANDOMKEY", "XREAD STREAMS key 0"):
+            self.assertTrue(client.request(*command.split()).startswith(b"-LOADING "), command)
+        self.assertTrue(client.request("EVAL_RO", "return redis.call('GET', KEYS[1])", 1, "key").startswith(b"-LOADING "))
+        self.assertEqual(b"PONG", client.ask("PING"))
+
+    def test_a_new_replica_refuses_reads_until_it_has_synced(self):
+        primary = self.start(repl_diskless_sync_delay=NEVER)
+        primary.ask("SET", "key", "value")
+        replica = self.start(replicaof=[primary.host, primary.port], save="3600 1")
+        # The empty snapshot that it saves at shutdown is no data either.
+        replica.terminate()
+        with replica.start().connect() as client:
+            self.assert_refuses_reads(client)
+            self.assertEqual(0, client.ask("DBSIZE"))
+        self.assertEqual(("0", "1"), (replica.info()["loading"], replica.info()["awaits_first_sync"]))
+        self.assertIn("first sync", findings(replica)["kLoading"]["text"])
+        replica.ask("CONFIG", "SET", "replica-serve-stale-data", "no")
+        with replica.connect() as client:
+            self.assertTrue(client.request("GET", "key").startswith(b"-MASTERDOWN"))
+        replica.ask("CONFIG", "SET", "replica-serve-stale-data", "yes")
+        primary.ask("CONFIG", "SET", "repl-diskless-sync-delay", 0)
+        wait_link_up(replica)
+        self.assertEqual(b"value", replica.ask("GET", "key"))
+        primary.kill()
+        replica.terminate()
+        self.assertEqual(b"value", replica.start().ask("GET", "key"))
+
+    def test_a_promotion_allows_reads_and_a_later_replicaof_does_not_stop_them(self):
+        primary = self.start(repl_diskless_sync_delay=NEVER, shutdown_timeout=0)
+        replica = self.start(replicaof=[primary.host, primary.port])
+        for target in (["NO", "ONE"], [primary.host, primary.port]):
+            replica.ask("REPLICAOF", *target)
+            self.assertIsNone(replica.ask("GET", "key"))
+
+    def test_a_cluster_node_that_becomes_a_replica(self):
+        with Cluster(count=2, repl_diskless_sync_delay=NEVER, shutdown_timeout=0) as cluster:
+            primary, replica = cluster.servers
+            primary.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+            primary.ask("CLUSTER", "MEET", replica.host, replica.port)
+            for server in cluster.servers:
+                wait_until(lambda server=server: "cluster_state:ok" in server.ask_text("CLUSTER", "INFO"), 20)
+            primary.ask("SET", "key", "value")
+            replica.ask("CLUSTER", "REPLICATE", own_id(primary))
+            with replica.connect() as client:
+                self.assertTrue(client.request("GET", "key").startswith(b"-MOVED"))
+                client.ask("READONLY")
+                self.assert_refuses_reads(client)
+                primary.ask("CONFIG", "SET", "repl-diskless-sync-delay", 0)
+                wait_link_up(replica)
+                self.assertEqual(b"value", client.ask("GET", "key"))
 
 
 class InACluster(unittest.TestCase):
