@@ -217,6 +217,7 @@ integration_test(process/takeover_check_test 120 AREA config)
 integration_test(process/value_memory_test 60 AREA keyspace)
 integration_test(process/wide_hashes_test 60 AREA keyspace)
 
+integration_test(replicas/crashed_primary_test 240)
 integration_test(replicas/damage_test 240 ARGS --trials 2 --seed 1)
 integration_test(replicas/damage_test 240 NAME damage_more_trials DEEP ARGS --trials 5 --seed 1)
 integration_test(replicas/every_write_test 120)
