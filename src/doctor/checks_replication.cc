@@ -80,7 +80,7 @@ std::optional<Problem> primary_lost(const NodeCondition& node) {
   // full sync shows that the primary is still running.
   if (lost.trouble.empty() && lost.down_seconds >= 0) {
     cure +=
-        ". If the primary restarts empty or from older files, this replica discards its newer data"
+        ". If the primary restarts without persistence, or does not hear from this replica within 3 s, this replica discards its newer data"
         ". Only if the primary is stopped for good and no Sentinel manages it: REPLICAOF NO ONE, which loses the writes that this replica lacks";
   }
   return Problem{std::move(text), std::move(cure)};

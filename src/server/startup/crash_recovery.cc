@@ -8,9 +8,11 @@
 
 #include <skein/base/clock.h>
 #include <skein/config/config.h>
+#include <skein/disk/directory_sync.h>
 #include <skein/doctor/condition.h>
 #include <skein/server/append_only/append_only.h>
 #include <skein/server/log/log.h>
+#include <skein/server/process/job_thread.h>
 #include <skein/server/replication/replication.h>
 #include <skein/server/sentinel/sentinel_handover.h>
 #include <skein/services/info_facts.h>
@@ -69,7 +71,10 @@ void CrashRecovery::update_note() {
         std::max({synced_.size(), connected.size(), id == before.id ? before.replicas : std::size_t{0}});
     if (count > 0) note = {id, count};
   }
+  if (note == before) return;
   parts_.loaded_files.set_replica_note(note);
+  // The note must survive a power failure. If it is lost, a replica still keeps a copy of its data.
+  parts_.sync.jobs.submit([path = parts_.sync.snapshots.path()] { (void)sync_folder_of(path); });
 }
 
 void CrashRecovery::stop() {

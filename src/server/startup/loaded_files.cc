@@ -6,7 +6,6 @@
 
 #include <fmt/format.h>
 
-#include <skein/disk/directory_sync.h>
 #include <skein/disk/dump_target.h>
 #include <skein/disk/save_record.h>
 #include <skein/persist/rdb_writer.h>
@@ -163,10 +162,8 @@ void LoadedFiles::on_cron() {
 }
 
 void LoadedFiles::set_replica_note(const ReplicaNote& note) {
-  if (std::exchange(note_, note) == note) return;
+  note_ = note;
   FilesState{.is_placed = is_placed_, .note = note_}.write(state_path());
-  // The note must survive a power failure. If it is lost, the replica still keeps a copy of its data.
-  (void)sync_folder_of(state_path());
 }
 
 void LoadedFiles::on_shutdown(bool keeps_replica_note) {

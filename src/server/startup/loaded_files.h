@@ -50,7 +50,6 @@ class LoadedFiles {
 
   // Returns the note on disk, which is the previous process's until set_replica_note() replaces it.
   [[nodiscard]] const ReplicaNote& replica_note() const { return note_; }
-  // Writes and fsyncs the note if it has changed.
   void set_replica_note(const ReplicaNote& note);
 
   [[nodiscard]] bool is_placed() const { return is_placed_; }
