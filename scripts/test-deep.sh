@@ -286,6 +286,7 @@ deep_upgrade() {
   build release skein-server
   build_previous
   run_unskipped sync/sync_operations_test.py -k previous_release || status=1
+  run_unskipped encryption/bus_password_test.py -k previous_release || status=1
   run_unskipped slots/replica_reads_test.py -k earlier_release || status=1
   run_unskipped replicas/newer_writes_test.py || status=1
   run_unskipped process/released_interfaces_test.py || status=1

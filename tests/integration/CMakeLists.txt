@@ -85,6 +85,7 @@ integration_test(data_paths/other_servers_test 60 AREA persistence ARGS Referenc
 
 integration_test(differential 300 AREA commands HEAVY ARGS --count 10000 --seed 1)
 
+integration_test(encryption/bus_password_test 300)
 integration_test(encryption/bus_secret_test 300)
 integration_test(encryption/certificate_users_test 60)
 integration_test(encryption/hostile_tls_test 180 DEEP SERIAL)

@@ -107,9 +107,9 @@ FINDING(kSickNode, kWarning, "A node answers, but is sick",
 
 // Nodes that do not answer. A known reason comes before the plain fact.
 FINDING(kShutOut, kCritical, "Most nodes reject this node's connections",
-        "Most peers close this node's bus connections because of a TLS or cluster secret mismatch. The "
-        "finding clears when they answer, or one minute after the last attempt. A proxy that accepts "
-        "connections for a stopped node can also trigger it.",
+        "Most peers close this node's bus connections because of a TLS, password or cluster secret "
+        "mismatch. The finding clears when they answer, or one minute after the last attempt. A proxy that "
+        "accepts connections for a stopped node can also trigger it.",
         kRejected, kSilent | kNoQuorum | kAbsence)
 FINDING(kCallRefused, kWarning, "Some nodes reject bus connections",
         "This is like [`kShutOut`](#kshutout), for a minority of the peers.",
@@ -436,8 +436,8 @@ FINDING(kNoAof, kNotice, "Synchronous replication runs without an AOF",
 FINDING(kPlaintextAccepted, kWarning, "Only some nodes accept plaintext clients",
         "Some nodes accept only TLS clients, but the named ones also accept plaintext.")
 FINDING(kOpenBus, kNotice, "The cluster bus has no authentication",
-        "Clients need a password, but the cluster bus listens beyond loopback [without "
-        "authentication](../guide/security.md#cluster-bus-authentication).")
+        "Clients need a password, but the cluster bus listens beyond loopback, and either [admits any "
+        "peer](security.md#the-password-on-the-bus) or has members that do not sign with that password.")
 
 // Findings of Sentinels.
 FINDING(kPrimaryDown, kCritical, "The primary is down",

@@ -76,8 +76,6 @@ class Survival(unittest.TestCase):
             "--cluster-enabled yes --cluster-seeds 127.0.0.1:1 --cluster-replicas 0": "no replica",
             "--cluster-enabled yes --cluster-seeds 127.0.0.1:1 --cluster-replicas 1 --min-replicas-to-write 1": "too few replicas",
             "--group-name g --min-sync-replicas 2 --replica-priority 0": "at least 3 replicas.*Without cluster-seeds.*this file forbids",
-            "--cluster-enabled yes --requirepass secret": "Without masterauth",
-            "--cluster-enabled yes --requirepass secret --masterauth secret": "^(?!.*Without masterauth)",
             "--group-name g --appendonly yes --appendfsync always": "this group .* as long as each primary has a replica in sync.* A power loss on all hosts keeps",
             "--group-name g --min-sync-replicas 1": "this group .* every acknowledged write. A crash",
             "--cluster-enabled yes --appendonly yes": "power loss on the hosts of one shard, which may be only two, can lose the last second",

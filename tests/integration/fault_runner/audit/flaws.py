@@ -64,7 +64,7 @@ FLAWS = {
     "closed-client-port": Flaw(close_client_port, "client port", (Role.REPLICA,)),
     "closed-bus-port": Flaw(lambda site, node: close_port(site, node, node.port + BUS_PORT_OFFSET), "bus port", (Role.REPLICA,), needs_bus=True),
     "low-maxmemory": Flaw(lambda site, node: configure(site, node, {"maxmemory": "200kb"}), "maxmemory", (Role.REPLICA,)),
-    "no-masterauth": Flaw(set_for_replication(lambda: {"masterauth": ""}), LOGIN_PATTERN),
+    "no-masterauth": Flaw(set_for_replication(lambda: {"masteruser": "default", "masterauth": ""}), LOGIN_PATTERN),
     "wrong-masterauth": Flaw(set_for_replication(lambda: {"masterauth": "wrong"}), LOGIN_PATTERN),
     "other-tls": Flaw(set_for_replication(lambda: {**{name: str(path) for name, path in usual().directives.items()}, "tls-replication": "yes"}),
                       "TLS"),

@@ -1,0 +1,273 @@
+#!/usr/bin/python3
+"""Tests the defaults that protect the cluster bus without cluster-secret: the password, protected mode, and TLS on TLS-only nodes.
+
+Set SKEIN_PREVIOUS to the skein-server of 0.4.0 to test rolling upgrades from it.
+"""
+
+import contextlib
+import os
+import subprocess
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from testbed import Cluster, Server, bus, free_port, reference_binary, server_binary, wait_until  # noqa: E402
+from testbed.clusters import nodes, own_id  # noqa: E402
+from testbed.findings import findings  # noqa: E402
+from testbed.groups import Group  # noqa: E402
+from testbed.mounts import is_permitted  # noqa: E402
+from testbed.releases import PREVIOUS  # noqa: E402
+from testbed.shared_settings import setting  # noqa: E402
+from testbed.steady import roles  # noqa: E402
+from testbed.sync import wait_log  # noqa: E402
+from testbed.tls import Authority, TlsCluster, home, tls_server, usual  # noqa: E402
+from testbed.waiting import patience  # noqa: E402
+
+PASSWORD = "the-password"
+ALONE = {"password": PASSWORD, "masterauth": None, "repl_diskless_sync_delay": 0}
+REFUSAL = "an unknown node has not proved that it has this node's password"
+
+
+def members(server):
+    """Returns the nodes that have completed their handshake and are connected."""
+    return {node for node, row in nodes(server).items() if "handshake" not in row["flags"] and row["link"] == "connected"}
+
+
+def wait_joined(*servers):
+    ids = set(map(own_id, servers))
+    wait_until(lambda: all(members(server) == ids for server in servers), 30, "the nodes to know each other")
+
+
+def wait_signed(servers):
+    wait_until(lambda: all(server.info("stats").get("cluster_secret_signers") == str(len(servers) - 1) for server in servers), 30,
+               "all nodes to sign")
+
+
+def change_password(server, password):
+    server.ask("CONFIG", "SET", "requirepass", password)
+    server.password = server.options["requirepass"] = password
+
+
+class BusCase(unittest.TestCase):
+    def node(self, binary=None, **options):
+        return self.enterContext(Server(binary, **({"cluster_enabled": "yes", "cluster_node_timeout": 3000} | ALONE | options)))
+
+    def pair(self, **options):
+        first, second = self.node(**options), self.node(**options)
+        second.ask("CLUSTER", "MEET", first.host, first.port)
+        wait_joined(first, second)
+        return first, second
+
+    def create(self, binaries=None, replicas=1, **options):
+        cluster = self.enterContext(Cluster(binaries, **(ALONE | options)))
+        cluster.create(replicas)
+        cluster.wait_replicated()
+        return cluster
+
+
+class Admission(BusCase):
+    def test_a_node_without_the_password_joins_only_by_a_members_meet(self):
+        for binary, password in ((None, "another"), (None, None), (reference_binary(), PASSWORD)):
+            with self.subTest(binary=binary, password=password):
+                first, second = self.pair()
+                outsider = self.node(binary, password=password)
+                outsider.ask("CLUSTER", "MEET", first.host, first.port)
+                wait_log(first, REFUSAL)
+                if binary is None:
+                    wait_until(lambda node=outsider: "password" in findings(node).get("kShutOut", {}).get("text", ""), 20, "the finding")
+                self.assertEqual(2, len(nodes(first)))
+                first.ask("CLUSTER", "MEET", outsider.host, outsider.port)
+                wait_joined(first, second, outsider)
+
+    def test_keys_and_seeds_close_the_bus_of_a_single_node(self):
+        with_keys = self.node()
+        with_keys.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+        wait_until(lambda: with_keys.ask("SET", "key", 1), 15, "the node to accept writes")
+        for server in (with_keys, self.node(cluster_seeds=f"127.0.0.1:{free_port()}")):
+            with bus.BusSocket(server) as peer, contextlib.suppress(ConnectionResetError):
+                peer.send(bus.packet(bus.PING, "a" * 40, marked=False))
+                self.assertIsNone(peer.receive())
+            wait_log(server, REFUSAL)
+
+    def test_the_exceptions_admit_anybody_and_get_a_notice(self):
+        for options, text in (({"cluster_secret_mode": "accept"}, "is accept"), ({"masteruser": "default"}, "has no authentication")):
+            first, second = self.pair(bind="0.0.0.0", **options)
+            self.assertIn(text, findings(first)["kOpenBus"]["text"])
+            outsider = self.node(reference_binary(), password=None)
+            outsider.ask("CLUSTER", "MEET", first.host, first.port)
+            wait_joined(first, second, outsider)
+
+    def test_doctor_names_the_members_that_cannot_sign(self):
+        first, second = self.pair(bind="0.0.0.0")
+        wait_until(lambda: "kOpenBus" not in findings(first), 15, "the bus to be closed")
+        redis = self.node(reference_binary())
+        first.ask("CLUSTER", "MEET", redis.host, redis.port)
+        wait_joined(first, second, redis)
+        found = findings(first)
+        self.assertIn(redis.address, found["kOpenBus"]["text"])
+        self.assertNotIn(second.address, found["kOpenBus"]["text"])
+        self.assertFalse([name for name in found if "Secret" in name])
+
+    def test_an_unknown_peer_gets_no_signature(self):
+        for server, reply_bytes in ((self.pair()[0], 24), (self.node(), 24 + bus.HEADER)):
+            with bus.BusSocket(server) as peer:
+                peer.send(b"SkA1" + b"\xff" * 4 + bytes(16) + bus.packet(bus.PING, "a" * 40))
+                peer.socket.settimeout(patience(20))
+                reply = b"".join(iter(lambda link=peer: link.socket.recv(4096), b""))
+            self.assertEqual(reply_bytes > 24, b"RCmb" in reply)
+            self.assertGreaterEqual(len(reply), reply_bytes)
+            self.assertFalse(any(reply[reply.find(b"RCmb"):][2225:2246]))
+
+    def test_a_group_refuses_a_node_with_its_seeds_and_another_password(self):
+        group = self.enterContext(Group(**ALONE))
+        outsider = group.add(password="another").start()
+        wait_log(group.primary, REFUSAL)
+        wait_until(lambda: "kShutOut" in findings(outsider), 20, "the finding")
+        self.assertEqual(3, len(nodes(group.primary)))
+        change_password(outsider, PASSWORD)
+        wait_joined(*group.servers)
+        group.wait_healthy()
+
+    @unittest.skipUnless(is_permitted("--net"), "namespaces are not permitted here")
+    def test_protected_mode_refuses_other_hosts(self):
+        """The test runs itself again in a private network, which has addresses that do not count as loopback."""
+        here, there = "192.0.2.1", "192.0.2.2"
+        if "SKEIN_PRIVATE_NETWORK" not in os.environ:
+            setup = f'ip link set lo up && ip addr add {here}/32 dev lo && ip addr add {there}/32 dev lo && SKEIN_PRIVATE_NETWORK=1 exec "$@"'
+            subprocess.run(["unshare", "--net", "sh", "-c", setup, "-", sys.executable, __file__, "-k", "protected_mode"],
+                           check=True, timeout=patience(120))
+            return
+        member = self.node(password=None, bind=["127.0.0.1", here], bind_source_addr=here, cluster_announce_ip=here)
+        member.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+        wait_until(lambda: member.ask("SET", "key", 1), 15, "the node to accept writes")
+        remote = self.node(password=None, bind=["127.0.0.1", there], bind_source_addr=there, cluster_announce_ip=there)
+        remote.ask("CLUSTER", "MEET", here, member.port)
+        wait_log(member, "protected mode refuses unknown nodes")
+        self.assertEqual(1, len(nodes(member)))
+        for server in (member, remote):
+            change_password(server, PASSWORD)
+        wait_until(lambda: remote.ask("CLUSTER", "MEET", here, member.port) and len(members(member)) == 2, 20, "the node to join")
+
+
+class Operations(BusCase):
+    def test_requirepass_alone_replicates_and_changes_without_a_failover(self):
+        cluster = self.create()
+        wait_signed(cluster.servers)
+        before = roles(cluster.servers[0])
+        self.assertEqual("", setting(cluster.servers[0], "masterauth"))
+        for server in cluster.servers:
+            change_password(server, "new")
+            wait_joined(*cluster.servers)
+            cluster.wait_agreed()
+        wait_signed(cluster.servers)
+        for server in cluster.servers:
+            server.ask("CLIENT", "KILL", "TYPE", "master")
+        cluster.wait_replicated()
+        self.assertEqual(before, roles(cluster.servers[0]))
+
+    def test_a_group_accepts_writes_throughout_a_password_change(self):
+        group = self.enterContext(Group(min_sync_replicas=1, **ALONE))
+        primary = group.primary
+        for password in ("new", "newer"):
+            for server in group.servers:
+                change_password(server, password)
+                primary.ask("SET", "key", server.port)
+        self.assertIs(primary, group.wait_healthy())
+
+    def test_a_node_that_lost_its_nodes_conf_joins_again(self):
+        group = self.enterContext(Group(**ALONE))
+        group.primary.ask("SET", "key", 1)
+        lost = group.replicas[0]
+        lost.kill()
+        for file in lost.folder.glob("nodes.conf*"):
+            file.unlink()
+        lost.start()
+        wait_until(lambda: own_id(lost) in members(group.primary) and lost.ask("DBSIZE") == 1, 30, "the node to join")
+
+    def test_redis_cli_and_resize_add_nodes(self):
+        cluster = self.create([server_binary()] * 3, replicas=0)
+        added, resized = cluster.launch().wait_ready(), cluster.launch().wait_ready()
+        cluster.cli("--cluster", "add-node", added.address, cluster.servers[0].address)
+        wait_joined(*cluster.servers[:4])
+        subprocess.run([server_binary(), "--resize", ",".join(server.address for server in cluster.servers), "3", "--requirepass", PASSWORD],
+                       check=True, capture_output=True, timeout=patience(120))
+        wait_joined(*cluster.servers)
+        self.assertEqual("slave", resized.info("replication")["role"])
+
+    def test_a_mixed_cluster_is_created_with_a_redis_node_first(self):
+        self.create([reference_binary(), server_binary()] * 2, replicas=0)
+
+    def test_a_replica_with_a_password_follows_a_primary_without_one(self):
+        for binary in (None, reference_binary()):
+            with Server(binary, repl_diskless_sync_delay=0) as primary, Server(replicaof=[primary.host, primary.port], **ALONE) as replica:
+                wait_until(lambda: replica.info("replication")["master_link_status"] == "up", 15, "the replica to sync")
+                self.assertNotIn("cmdstat_auth", primary.info("commandstats"))
+
+    @unittest.skipUnless(PREVIOUS, "SKEIN_PREVIOUS is not set")
+    def test_from_the_previous_release_with_a_password(self):
+        group = self.enterContext(Group(binary=PREVIOUS, password=PASSWORD, cluster_node_timeout=6000))
+        for binary in (server_binary(), PREVIOUS):
+            for server in group.servers:
+                server.terminate()
+                server.binary = binary
+                server.start()
+                wait_joined(*group.servers)
+                group.wait_healthy().ask("SET", "key", server.port)
+                self.assertFalse({"kShutOut", "kCallRefused"} & {name for each in group.servers for name in findings(each)})
+
+
+class TlsOnlyNodes(BusCase):
+    def tls_node(self, binary=None, identity=None, **options):
+        return self.enterContext(tls_server(binary, identity, cluster_enabled="yes", tls_replication="yes", **options))
+
+    def wait_encrypted(self, servers):
+        wait_until(lambda: all("safe now" in findings(server)["kPlainBusAccepted"]["cure"] for server in servers), 30, "only TLS links")
+
+    def test_the_bus_uses_tls_and_the_last_step_survives_a_restart(self):
+        port = free_port()
+        server = Server(port=port)
+        self.addCleanup(server.stop)
+        conf = server.folder / "skein.conf"
+        lines = usual().directives | {"bind": server.host, "port": 0, "tls-port": port, "tls-replication": "yes", "cluster-enabled": "yes"}
+        conf.write_text("".join(f"{name} {value}\n" for name, value in lines.items()))
+        server.options, server.arguments, server.tls = {}, [str(conf)], usual().context()
+        other = self.tls_node()
+        server.start().ask("CLUSTER", "MEET", other.host, other.port)
+        wait_joined(server, other)
+        self.wait_encrypted([server, other])
+        for name, expected in (("tls-cluster-accept-plain", ["yes", "no"]), ("tls-cluster", ["no", "no"])):
+            server.ask("CONFIG", "SET", name, "no")
+            server.ask("CONFIG", "REWRITE")
+            server.terminate()
+            server.start()
+            self.assertEqual(expected, [setting(server, each) for each in ("tls-cluster", "tls-cluster-accept-plain")])
+
+    def test_the_default_needs_a_certificate_for_clients(self):
+        self.assertEqual("no", setting(self.tls_node(identity=home().issue(usage="serverAuth")), "tls-cluster"))
+        self.assertEqual("no", setting(self.tls_node(tls_cluster="no"), "tls-cluster"))
+
+    def test_members_that_cannot_use_tls_stay_connected(self):
+        # The last one has a certificate that the new node trusts, but rejects that node's own.
+        distrustful = usual().trusting(Authority("elsewhere")).directives | {"tls-port": free_port()}
+        for other in (self.node(reference_binary(), password=None), self.node(password=None), self.node(password=None, **distrustful)):
+            server = self.tls_node()
+            server.ask("CLUSTER", "MEET", other.host, other.port)
+            wait_joined(server, other)
+            wait_log(server, "tries plaintext next")
+
+    @unittest.skipUnless(PREVIOUS, "SKEIN_PREVIOUS is not set")
+    def test_from_the_previous_release_with_tls(self):
+        cluster = self.enterContext(TlsCluster([PREVIOUS] * 3, **{"tls-cluster": None}))
+        cluster.create(0)
+        for server in cluster.servers:
+            server.terminate()
+            server.binary = server_binary()
+            server.start()
+            wait_joined(*cluster.servers)
+            cluster.wait_agreed()
+        self.wait_encrypted(cluster.servers)
+
+
+if __name__ == "__main__":
+    unittest.main()
