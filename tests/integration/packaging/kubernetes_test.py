@@ -204,14 +204,15 @@ class ChartStartScript(Kubernetes):
             client.ask("AUTH", "metrics", "scrape")
             self.assertRegex(client.request("DBSIZE"), b"NOPERM")
 
-    def test_warns_of_an_unused_key_and_of_a_single_server_on_a_cluster_volume(self):
+    def test_warns_of_an_unused_key_and_refuses_a_single_server_on_a_cluster_volume(self):
         files = ("config/users.acl", ""), ("config/used.conf", ""), ("config/..data", ""), ("chart/mode", "single")
-        for starts in 1, 2:  # The first start leaves a nodes.conf.
-            log = self.start("secret", files)
-            wait_until(lambda: log.read_text().count("Ready to accept") == starts, 30, "the server to start")
-            self.assertEqual(["users.acl"] * starts, re.findall(r"The key (\S+) of configSecret", log.read_text()))
-            self.assertEqual(starts - 1, log.read_text().count("only one shard's keys"))
-            self.pods.pop(0).stop()
+        log = self.start("secret", files)
+        wait_until(lambda: "Ready to accept" in log.read_text(), 30, "the server to start")
+        self.assertEqual(["users.acl"], re.findall(r"The key (\S+) of configSecret", log.read_text()))
+        self.pods.pop(0).stop()
+        self.start("secret", files)  # The first start has left a nodes.conf.
+        self.assertEqual(1, self.pods[0].process.wait(30))
+        self.assertIn("only one shard's keys", log.read_text())
 
     def test_an_empty_password_is_an_error(self):
         log = self.start("\n")

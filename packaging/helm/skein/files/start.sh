@@ -33,8 +33,9 @@ add "user $(quoted "$metrics_user") on$(hashes "$metrics_password") +info"
 [ ! -d config ] || find config -mindepth 1 -maxdepth 1 ! -name '..*' ! -name '[!.]*.conf' \
   -printf 'WARNING: The key %f of configSecret is not read as configuration, because its name does not match *.conf\n' >&2
 if grep -qsx single chart/mode && [ -e /data/nodes.conf ]; then
-  echo "WARNING: mode is single, but this volume has a nodes.conf. If it comes from a cluster, this server has only one shard's keys." \
-    "Install the release with its former mode, or delete /data/nodes.conf to silence this warning" >&2
+  echo "The mode is single, but this volume has a nodes.conf. If it comes from a cluster, it has only one shard's keys." \
+    "Install the release with its former mode, or delete /data/nodes.conf to serve those keys" >&2
+  exit 1
 fi
 
 export SKEIN_DEFAULTS
