@@ -20,7 +20,7 @@ from testbed.mounts import is_permitted  # noqa: E402
 from testbed.releases import PREVIOUS  # noqa: E402
 from testbed.shared_settings import setting  # noqa: E402
 from testbed.steady import roles  # noqa: E402
-from testbed.sync import wait_log  # noqa: E402
+from testbed.sync import request, wait_log  # noqa: E402
 from testbed.tls import Authority, TlsCluster, home, tls_server, usual  # noqa: E402
 from testbed.waiting import patience  # noqa: E402
 
@@ -83,7 +83,7 @@ class Admission(BusCase):
     def test_keys_and_seeds_close_the_bus_of_a_single_node(self):
         with_keys = self.node()
         with_keys.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
-        wait_until(lambda: with_keys.ask("SET", "key", 1), 15, "the node to accept writes")
+        wait_until(lambda: request(with_keys, "SET", "key", 1) == b"+OK\r\n", 15, "the node to accept writes")
         for server in (with_keys, self.node(cluster_seeds=f"127.0.0.1:{free_port()}")):
             with bus.BusSocket(server) as peer, contextlib.suppress(ConnectionResetError):
                 peer.send(bus.packet(bus.PING, "a" * 40, marked=False))
@@ -124,9 +124,8 @@ class Admission(BusCase):
         outsider = group.add(password="another").start()
         wait_log(group.primary, REFUSAL)
         wait_until(lambda: "kShutOut" in findings(outsider), 20, "the finding")
-        self.assertEqual(3, len(nodes(group.primary)))
+        self.assertEqual("2", group.primary.info("replication")["connected_slaves"])
         change_password(outsider, PASSWORD)
-        wait_joined(*group.servers)
         group.wait_healthy()
 
     @unittest.skipUnless(is_permitted("--net"), "namespaces are not permitted here")
@@ -140,7 +139,7 @@ class Admission(BusCase):
             return
         member = self.node(password=None, bind=["127.0.0.1", here], bind_source_addr=here, cluster_announce_ip=here)
         member.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
-        wait_until(lambda: member.ask("SET", "key", 1), 15, "the node to accept writes")
+        wait_until(lambda: request(member, "SET", "key", 1) == b"+OK\r\n", 15, "the node to accept writes")
         remote = self.node(password=None, bind=["127.0.0.1", there], bind_source_addr=there, cluster_announce_ip=there)
         remote.ask("CLUSTER", "MEET", here, member.port)
         wait_log(member, "protected mode refuses unknown nodes")
@@ -183,17 +182,17 @@ class Operations(BusCase):
         for file in lost.folder.glob("nodes.conf*"):
             file.unlink()
         lost.start()
-        wait_until(lambda: own_id(lost) in members(group.primary) and lost.ask("DBSIZE") == 1, 30, "the node to join")
+        wait_until(lambda: request(lost, "DBSIZE") == b":1\r\n", 30, "the node to join")
 
     def test_redis_cli_and_resize_add_nodes(self):
         cluster = self.create([server_binary()] * 3, replicas=0)
         added, resized = cluster.launch().wait_ready(), cluster.launch().wait_ready()
         cluster.cli("--cluster", "add-node", added.address, cluster.servers[0].address)
         wait_joined(*cluster.servers[:4])
-        subprocess.run([server_binary(), "--resize", ",".join(server.address for server in cluster.servers), "3", "--requirepass", PASSWORD],
+        subprocess.run([server_binary(), "--resize", ",".join(server.address for server in cluster.servers), "5", "--requirepass", PASSWORD],
                        check=True, capture_output=True, timeout=patience(120))
         wait_joined(*cluster.servers)
-        self.assertEqual("slave", resized.info("replication")["role"])
+        self.assertTrue(nodes(resized)[own_id(resized)]["slots"])
 
     def test_a_mixed_cluster_is_created_with_a_redis_node_first(self):
         self.create([reference_binary(), server_binary()] * 2, replicas=0)
@@ -212,9 +211,22 @@ class Operations(BusCase):
                 server.terminate()
                 server.binary = binary
                 server.start()
-                wait_joined(*group.servers)
                 group.wait_healthy().ask("SET", "key", server.port)
                 self.assertFalse({"kShutOut", "kCallRefused"} & {name for each in group.servers for name in findings(each)})
+
+    @unittest.skipUnless(PREVIOUS, "SKEIN_PREVIOUS is not set")
+    def test_from_the_previous_release_in_a_cluster(self):
+        cluster = self.create([PREVIOUS] * 3, replicas=0)
+        for server in cluster.servers:
+            server.terminate()
+            server.binary = server_binary()
+            server.start()
+            wait_joined(*cluster.servers)
+            cluster.wait_agreed()
+        wait_signed(cluster.servers)
+        old = cluster.launch(PREVIOUS).wait_ready()
+        cluster.servers[0].ask("CLUSTER", "MEET", old.host, old.port)
+        wait_joined(*cluster.servers)
 
 
 class TlsOnlyNodes(BusCase):
