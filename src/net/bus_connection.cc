@@ -374,8 +374,9 @@ bool BusLink::take_packet(std::span<char> packet, bool is_wanted) {
   } else if (verdict != GuardVerdict::kUnverified) {
     ++bus_->packets_refused_;
     if (verdict == GuardVerdict::kDropped) return true;
-    end_with(
-        refusal_or(verdict == GuardVerdict::kUnsigned ? BusTrouble::kUnsigned : BusTrouble::kWrongSecret));
+    const BusTrouble mismatch =
+        secrets().is_derived() ? BusTrouble::kPasswordRefused : BusTrouble::kWrongSecret;
+    end_with(refusal_or(verdict == GuardVerdict::kUnsigned ? BusTrouble::kUnsigned : mismatch));
     return false;
   }
   if (!std::exchange(is_answered_, true) && !accepted_) bus_->refusals_.on_answered(place_);

@@ -28,7 +28,7 @@ std::string_view describe(BusTrouble trouble) {
     case BusTrouble::kCrowdedOut:
       return "no known node has used this connection, and too many newer connections are open";
     case BusTrouble::kNoMember: return "no known node has used this connection within the node timeout";
-    case BusTrouble::kUnsigned: return "a packet is not signed with cluster-secret";
+    case BusTrouble::kUnsigned: return "a packet is not signed with cluster-secret or the password";
     case BusTrouble::kWrongSecret: return "a packet is signed with another cluster-secret, or is forged";
     case BusTrouble::kSecretAsked:
       return "the other end asks for a cluster-secret, and this node has none. It also does so if it has a "
