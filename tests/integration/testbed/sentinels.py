@@ -18,7 +18,7 @@ class Sentinel(Server):
     def facts(self):
         """Returns the fields of SENTINEL MASTER, or an empty dict if the Sentinel is unreachable."""
         try:
-            with self.connect(timeout=2) as client:
+            with self.connect(timeout=4) as client:  # A restarted Sentinel can take 3 s to answer.
                 _, parts = parse_reply(client.request("SENTINEL", "MASTER", self.name))
         except OSError:
             return {}
