@@ -23,7 +23,7 @@ std::optional<Problem> other_hosts_refused(const NodeCondition& node) {
       fmt::format("{} connections from other hosts were refused (DENIED): protected-mode is on and no "
                   "password is set",
                   node.protected_mode_refusals),
-      "CONFIG SET requirepass and CONFIG SET masterauth; or CONFIG SET protected-mode no if only trusted hosts can "
+      "CONFIG SET requirepass; or CONFIG SET protected-mode no if only trusted hosts can "
       "reach this port"};
 }
 

@@ -319,7 +319,7 @@ std::optional<std::string> SyncReport::find_link_fault() const {
         names(asked));
   }
   if (!data_.has_refused_remote_hosts || !uses_.in_sync.awaits_replica()) return std::nullopt;
-  return "Protected mode refuses the replicas' connections. Set requirepass and masterauth on every node, or protected-mode no on a trusted network";
+  return "Protected mode refuses the replicas' connections. Set the same requirepass on every node, or protected-mode no on a trusted network";
 }
 
 void SyncReport::check_replicas(Findings& found) const {
