@@ -165,14 +165,17 @@ void PrimaryLinkMachine::on_version_answer(std::string_view line, Effects& effec
 }
 
 void PrimaryLinkMachine::on_pong(const std::string& line, MonoTime now, Effects& effects) {
+  // A primary that waits for its replicas after a crash answers LOADING, as does one that loads a file.
+  const bool is_admitted =
+      line.starts_with('+') || (settings_.offers_recovery && line.starts_with("-LOADING"));
   // A primary that knows no PING by that name (rename-command) answers, which is all that is asked.
-  if (!line.starts_with('+') && !starts_with_any(line, {"-NOAUTH", "-NOPERM", "-ERR operation not permitted",
-                                                        "-ERR unknown command"})) {
+  if (!is_admitted && !starts_with_any(line, {"-NOAUTH", "-NOPERM", "-ERR operation not permitted",
+                                              "-ERR unknown command"})) {
     fail(fmt::format("Error reply to PING from master: '{}'", line), now, effects);
     return;
   }
   say(effects, Say::Level::kNotice, "Master replied to PING, replication can continue...");
-  introduce(!settings_.is_password_implied || !line.starts_with('+'), effects);
+  introduce(!settings_.is_password_implied || !is_admitted, effects);
 }
 
 void PrimaryLinkMachine::introduce(bool logs_in, Effects& effects) {

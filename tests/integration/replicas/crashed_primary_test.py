@@ -254,6 +254,7 @@ class DoesNotRecover(Pair):
         primary.ask("SAVE")
         shutil.copy(primary.folder / "dump.rdb", primary.folder / "backup")
         self.write(primary, "discarded", replica)
+        primary.ask("SAVE")
         primary.kill()
         shutil.move(primary.folder / "backup", primary.folder / "dump.rdb")
         self.assert_restarts_with(10, primary, replica)

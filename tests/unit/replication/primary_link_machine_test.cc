@@ -93,7 +93,7 @@ class LinkedToCrashedPrimary : public Linked {
     link.set(
         {.user = {}, .password = {}, .listening_port = 7001, .announced_ip = {}, .offers_recovery = true});
     connect();
-    feed("+PONG\r\n+OK\r\n+OK modules=json,bloom recovery\r\n+OK\r\n");
+    feed("-LOADING\r\n+OK\r\n+OK modules=json,bloom recovery\r\n+OK\r\n");
     take_told();
   }
 };
