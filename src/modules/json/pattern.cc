@@ -90,7 +90,7 @@ class PatternParser {
     }
     if (accept("\\u{") || accept("\\U{") || accept("\\x{")) return fmt::format("\\x{{{}", take_through('}'));
     if (accept("\\U")) return fmt::format("\\x{{{}}}", take(8));
-    if (has_at(1, "<>")) out_.has_word_edge = true;
+    if (has_at(1, "<>")) out_.is_misread = true;  // These are word boundaries in Redis.
     if (has_at(1, "pP")) {
       out_.has_property = true;
       return std::string(has_at(2, "{") ? take_through('}') : take(3));

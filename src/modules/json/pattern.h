@@ -28,7 +28,6 @@ struct Pattern {
   bool has_perl_class = false;       // It has \d, \s, \w or \b, or a negation of them.
   bool has_property = false;         // It has \p or \P.
   bool is_misread = false;           // RE2 would take an operator, such as && in brackets, for literal text.
-  bool has_word_edge = false;        // It has \< or \>, which are literals in RE2 but not in Redis.
 };
 
 [[nodiscard]] Pattern parse_pattern(std::string_view text);

@@ -43,11 +43,9 @@ class Regex {
   explicit Regex(std::string_view pattern) : pattern_(parse_pattern(pattern)) {}
 
   bool matches(std::string_view text, Budget& budget) {
-    // As a replica of Redis, version 0.2.0 executed and logged such patterns, and its AOF must keep that
-    // meaning.
+    // As a replica of Redis, earlier versions executed and logged such patterns, and their AOFs must keep
+    // that meaning.
     if (pattern_.is_misread && budget.sender() != Sender::kAof) return budget.fail(kRegexUnsupported);
-    // Up to version 0.4.0, these escapes were literals. An old AOF or primary still means that.
-    if (pattern_.has_word_edge && budget.sender() == Sender::kClient) return budget.fail(kRegexUnsupported);
     const auto is_ascii = [](char c) { return (c & 0x80) == 0; };
     if (pattern_.has_property || (pattern_.has_perl_class && !std::ranges::all_of(text, is_ascii)))
       return matches_translated(text, budget);

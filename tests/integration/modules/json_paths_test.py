@@ -14,6 +14,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 
 from testbed.modules import ModuleTest  # noqa: E402
 from testbed.replication import follow, wait_caught_up  # noqa: E402
+from testbed.resp import request_bytes  # noqa: E402
 from testbed.servers import REPOSITORY  # noqa: E402
 
 OLD_FILES = REPOSITORY / "tests/data/modules/skein-0.2.0"
@@ -80,7 +81,7 @@ class Paths(ModuleTest):
                 for malformed in ("(", "a)", "[a", "*a"):
                     self.assertEqual([], self.find([text], matching(prefix + malformed)))
                 for pattern in ("(?x) a", "(?=a)", "(?<!b)a", r"(a)\1", "[a-z&&[^b]]", r"[\w--b]", "[a[bc]]", r"\p{Alphabetic}", r"\b{start}a",
-                                "a{1, 2}", "a{,2}", "(ab){2000}", "a{1000000}", r"\ud83d", r"(?-u)\w"):
+                                "a{1, 2}", "a{,2}", "(ab){2000}", "a{1000000}", r"\ud83d", r"(?-u)\w", r"\<a", r"a\>"):
                     self.assert_error("ERR unsupported regular", self.node, "JSON.DEL", "k", matching(prefix + pattern))
             self.assertEqual(1, self.client.ask("JSON.ARRLEN", "k"))
 
@@ -109,6 +110,14 @@ class Versions(ModuleTest):
             server.start()
             self.assertEqual(expected, {key: json.loads(server.ask("JSON.GET", key)) for key in expected})
             self.assertEqual([{"José": i % 2} for i in range(100_000)], json.loads(server.ask("JSON.GET", "long")))
+
+    def test_an_aof_keeps_escaped_angle_brackets_as_literals(self):
+        server = self.server(appendonly="yes")
+        server.ask("JSON.SET", "k", "$", '["a", "<a>"]')
+        server.terminate()
+        with open(max(server.folder.glob("appendonlydir/*.incr.aof")), "ab") as aof:
+            aof.write(request_bytes("JSON.DEL", "k", matching(r"\<a\>")))
+        self.assertEqual(b'["a"]', server.start().ask("JSON.GET", "k"))
 
     def test_a_replica_reads_the_stream_alike(self):
         primary, replica = self.server(), self.server()

@@ -171,6 +171,13 @@ class OtherImplementations(PeerTest):
         self.assertEqual(1, replica.ask("DBSIZE"))
         self.assertIn("'json.set' from Valkey", replica.ask_text("INFO", "replication"))
 
+    def test_a_word_boundary_from_redis_is_not_taken_for_a_literal(self):
+        primary, replica = ScriptedServer(REDIS_8), self.server()
+        follow(replica, primary)
+        primary.propagate('JSON.SET k $ ["a","<a"]', r'JSON.DEL k $[?(@=~"^\<a")]')
+        wait_until(lambda: not link_is_up(replica))
+        self.assertEqual(b'["a","<a"]', replica.ask("JSON.GET", "k"))
+
     def test_an_emptied_document_follows_the_rule_of_the_primary(self):
         for replies, expected in ((REDIS_8, [None, None]), (REDIS_STACK, [b"{}", b"[]"])):
             primary, replica, chained = ScriptedServer(replies), self.server(appendonly="yes"), self.server()
