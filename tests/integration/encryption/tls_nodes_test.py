@@ -7,6 +7,7 @@ import os
 import pathlib
 import subprocess
 import sys
+import tempfile
 import time
 import unittest
 
@@ -15,12 +16,13 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from redis.cluster import RedisCluster  # noqa: E402
 
 from testbed import Cluster, Connection, Server, bus, free_port, redis_cli, reference_binary, server_binary, wait_until  # noqa: E402
+from testbed.backups import run_tool  # noqa: E402
 from testbed.clusters import nodes, own_id  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.packages import node_packages  # noqa: E402
 from testbed.sentinels import Sentinel, all_say  # noqa: E402
 from testbed.steady import unharmed  # noqa: E402
-from testbed.tls import Authority, TlsCluster, home, tls_server, usual  # noqa: E402
+from testbed.tls import Authority, TlsCluster, home, openssl, tls_server, usual  # noqa: E402
 from testbed.waiting import patience  # noqa: E402
 
 logging.getLogger("redis.cluster").disabled = True  # it logs each MOVED that it follows
@@ -71,11 +73,43 @@ class Replicas(unittest.TestCase):
                 wait_until(lambda each=replica, text=reason: text in each.log(), 15, reason)
                 self.assertFalse(is_linked(replica))
 
-    def test_host_is_verified_only_with_tls_verify_host(self):
+    def test_an_address_is_verified_only_with_tls_verify_host_yes(self):
         for hosts, verifies in (("IP:192.0.2.1", "no"), ("IP:127.0.0.1", "yes")):
             primary = self.start(identity=home().issue(hosts=hosts))
             replica = self.start(replicaof=[primary.host, primary.port], tls_verify_host=verifies)
             wait_until(lambda each=replica: is_linked(each), 20, "the link")
+
+    def test_a_name_is_verified_if_more_than_ten_cas_are_trusted(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        cas = [ca.certificate.read_text() for ca in (home(), *(Authority(f"public{i}") for i in range(10)))]
+        (folder / "ten").write_text("".join(cas[:10]))
+        (folder / "eleven").write_text("".join(cas))
+        (folder / "hashed").mkdir()
+        for number, text in enumerate(cas):
+            (folder / f"hashed/{number}.pem").write_text(text)
+        openssl("rehash", folder / "hashed")
+        other, named = self.start(), self.start(identity=home().issue(hosts="DNS:localhost"))
+        many = {"tls_ca_cert_file": folder / "eleven"}
+        for host, primary, options, is_accepted in (
+                ("localhost", other, many, False), ("localhost", other, {"tls_ca_cert_dir": folder / "hashed"}, False),
+                ("localhost", named, many, True), ("127.0.0.1", named, many, True), ("localhost", other, many | {"tls_verify_host": "no"}, True),
+                ("localhost", other, {"tls_ca_cert_file": folder / "ten"}, True)):
+            with self.subTest((host, options)):
+                replica = self.start(replicaof=[host, primary.port], **options)
+                wait_until(lambda: is_linked(replica) or "set tls-verify-host no" in replica.log(), 20, "the handshake")
+                self.assertEqual(is_accepted, is_linked(replica))
+        port = free_port()
+        lines = [f"{name} {value}" for name, value in (usual().directives | {"tls-ca-cert-file": folder / "eleven"}).items()]
+        lines += ["tls-replication yes", "sentinel resolve-hostnames yes", f"sentinel monitor shop localhost {other.port} 2"]
+        sentinel = self.enterContext(Sentinel(SKEIN, "\n".join([f"port {port}", *lines, ""]), port=port))
+        wait_until(lambda: "set tls-verify-host no" in sentinel.log(), 20, "the Sentinel's refusal")
+
+    def test_a_tool_uses_plaintext_only_for_a_port_that_its_configuration_names(self):
+        words = [word for name, value in usual().directives.items() for word in (f"--{name}", value)] + ["--tls-replication", "yes"]
+        with tls_server(host="127.0.63.79", port=6379, repl_diskless_sync_delay=0) as server:
+            run_tool("--backup", server.address, server.folder / "backup", *words)
+        with Server(host="127.0.63.79", port=6379, repl_diskless_sync_delay=0) as server:
+            run_tool("--backup", server.address, server.folder / "backup", *words, "--port", 6379)
 
     def test_mixed_skein_and_redis_sentinels_fail_over(self):
         primary = self.start()

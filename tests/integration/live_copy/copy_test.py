@@ -15,6 +15,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
+from persistence.newer_files_test import NEWEST, payloads_of  # noqa: E402
 from testbed import Cluster, Server, free_port, reference_binary, server_binary, wait_until  # noqa: E402
 from testbed.backups import load_balancer, run_tool  # noqa: E402
 from testbed.findings import findings  # noqa: E402
@@ -160,6 +161,31 @@ class Checks(Pair):
 
     def test_a_password_in_an_address_is_not_shown(self):
         self.assertNotIn("secret", self.refusal(source=f"user:secret@{self.source.address}"))
+
+    def test_a_user_that_cannot_see_all_keys_is_refused(self):
+        source = self.enterContext(Server())
+        source.ask("SET", "hidden", 1, "EX", 1000)
+        source.ask("ACL", "SETUSER", "narrow", "on", ">x", "~*:*", "&*", "+@all")
+        self.assertIn("may not read all keys", run_copy(f"narrow@{source.address}", self.target, status=1, environment={"SKEIN_SOURCE_PASSWORD": "x"}))
+
+    def test_a_shell_can_run_the_printed_commands(self):
+        user = "o'ps$team"
+        self.source.ask("ACL", "SETUSER", user, "on", ">x", "~*", "&*", "+@all")
+        output = run_copy(f"{user}@{self.source.address}", self.target, "--fence", environment={"SKEIN_SOURCE_PASSWORD": "x"})
+        self.assertTrue(is_fenced(self.source))
+        subprocess.run("grep '^  redis-cli' | sh -e", shell=True, input=output, text=True, check=True, stdout=subprocess.DEVNULL,
+                       env=os.environ | {"REDISCLI_AUTH": "x"})
+        self.assertFalse(is_fenced(self.source))
+
+    def test_a_key_that_would_lose_details_needs_allow_incomplete(self):
+        self.source.ask("FLUSHALL")
+        self.source.ask("SET", "jobs", "stands in for a stream of Redis 8.8 that has producer IDs")
+        old, new = (b"$%d\r\n%s" % (len(each), each) for each in (self.source.ask("DUMP", "jobs"), payloads_of(NEWEST)["idempotent"]))
+        with load_balancer(itertools.repeat(self.source), edit_reply=lambda data: data.replace(old, new)) as source:
+            self.assertRegex(run_copy(source, self.target, "--fence", status=1), '"jobs".*IDMP.*--allow-incomplete')
+            self.assertFalse(is_fenced(self.source))
+            run_copy(source, self.target, "--fence", "--resume", "--allow-incomplete", status=2)
+        self.assertEqual(b"stream", self.target.ask("TYPE", "jobs"))
 
     def test_closed_standard_streams(self):
         subprocess.run(["sh", "-c", 'exec "$@" <&- >&- 2>&-', "-", server_binary(), "--copy", self.source.address, self.target.address, "--cutover"],
@@ -356,7 +382,7 @@ class Cutover(Pair):
         self.assertIn("another client has written", copy.cut_over().finish(1))
         self.assertFalse(is_fenced(self.source))
         self.assertIn("kRestoreUnfinished", findings(self.target))
-        self.assertIn("unfinished copy", run_tool("--backup", self.target.address, self.source.folder / "backup"))
+        self.assertIn("unfinished copy", run_tool("--backup", self.target.address, self.source.folder / "backup", status=2))
         self.assertIn("--resume", run_copy(self.source, self.target, status=1))
         pipeline(self.target, [("SET", "foreign", 1), ("FUNCTION", "LOAD", LIBRARY % ("foreign", "f", 1)), ("SELECT", 4), ("SET", "foreign", 1)])
         self.finish(self.start("--fence", "--resume").following())

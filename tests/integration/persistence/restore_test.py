@@ -260,7 +260,7 @@ class Plans(Restores):
         self.save(self.server(), "2.rdb.bak", "SET deleted 1")
         (self.directory / "loop").symlink_to(".")
         os.mkfifo(self.directory / "pipe")
-        self.assertRegex(self.restore(self.directory), "(?s)2.rdb.bak .*left out.*replaces any keys")
+        self.assertRegex(self.restore(self.directory, status=2), "(?s)2.rdb.bak .*left out.*replaces any keys.*overwritten 1 key ")
         self.assertEqual((["a", "b", "both"], b"2"), (self.keys(), self.target.ask("GET", "both")))
 
     def test_the_dumps_of_two_clusters_are_merged(self):
@@ -521,10 +521,10 @@ class Writes(Restores):
         with load_balancer(itertools.repeat(self.target), lambda _: self.target.ask("DEL", "a")) as address:
             self.assertIn("should have at least", self.restore(path, status=1, address=address))
         self.assertIn("kRestoreUnfinished", findings(self.target))
-        self.assertIn("unfinished restore", run_tool("--backup", self.target.address, self.directory / "backup"))
+        self.assertIn("unfinished restore", run_tool("--backup", self.target.address, self.directory / "backup", status=2))
         run_tool("--restore", self.target.address, path)
         self.assertNotIn("kRestoreUnfinished", findings(self.target))
-        self.assertIn("unfinished restore", self.restore(self.directory / "backup"))
+        self.assertIn("unfinished restore", self.restore(self.directory / "backup", status=2))
 
     def test_a_lost_key_is_noticed_despite_a_ttl_or_a_later_file(self):
         self.write("1.aof", "SET a 1")

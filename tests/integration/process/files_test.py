@@ -9,9 +9,15 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Connection, beyond_redis, free_port, server_binary, wait_until  # noqa: E402
+from testbed import Connection, Server, beyond_redis, free_port, server_binary, wait_until  # noqa: E402
+from testbed.backups import run_tool  # noqa: E402
 from testbed.processes import ProcessTest  # noqa: E402
 from testbed.procfs import has_ended  # noqa: E402
+from testbed.replication import follow  # noqa: E402
+
+
+def mode_of(path):
+    return path.stat().st_mode & 0o777
 
 
 class Owned(ProcessTest):
@@ -65,17 +71,50 @@ class Owned(ProcessTest):
             self.assertEqual("theirs", (self.folder / "other" / name).read_text())
 
     @beyond_redis
-    def test_the_umask_alone_says_who_may_read(self):
+    def test_only_logs_and_pid_files_follow_the_umask_alone(self):
         old = os.umask(0o007)
         self.addCleanup(os.umask, old)
         process = self.ready(self.spawn(self.conf("pidfile pid\nlogfile log\ncluster-enabled yes\nsave 3600 1\n")))
         with Connection(self.port) as client:
             self.assertEqual(b"+OK\r\n", client.request("SAVE"))
             client.ask("CLUSTER", "ADDSLOTS", "1")
-        for name in ("pid", "log", "dump.rdb", "nodes.conf"):
-            self.assertEqual(0o660, (self.folder / name).stat().st_mode & 0o777, name)
+        for name, mode in ("pid", 0o660), ("log", 0o660), ("dump.rdb", 0o640), ("nodes.conf", 0o640):
+            self.assertEqual(mode, mode_of(self.folder / name), name)
         process.terminate()
         self.assertEqual(0, process.wait(15))
+
+    @beyond_redis
+    def test_data_files_are_private_and_keep_a_stricter_mode(self):
+        self.addCleanup(os.umask, os.umask(0))
+        conf = self.folder / "own.conf"
+        conf.write_text("appendonly yes\nrepl-diskless-sync-delay 0\n")
+        primary = self.enterContext(Server(arguments=[conf]))
+        replica = self.enterContext(Server(save="3600 1"))
+
+        def write_files():
+            primary.ask("SAVE")
+            primary.ask("CONFIG", "REWRITE")
+            primary.ask("BGREWRITEAOF")
+            wait_until(lambda: primary.info()["aof_rewrite_in_progress"] == "0", 30, "the rewrite")
+            replica.ask("REPLICAOF", "NO", "ONE")
+            replica.ask("SET", "diverged", 1)
+            follow(replica, primary)
+            return [conf, primary.folder / "dump.rdb", replica.folder / "dump.rdb", *primary.folder.glob("appendonlydir/appendonly*")]
+
+        files = write_files()
+        run_tool("--backup", primary.address, self.folder / "backup")
+        for path in (*files, *(self.folder / "backup").iterdir()):
+            self.assertEqual(0o640, mode_of(path), path)
+            path.chmod(0o600)
+        self.assertEqual([], [path for path in write_files() if mode_of(path) != 0o600])
+
+    @beyond_redis
+    def test_a_huge_nodes_conf_or_manifest_is_refused_by_name(self):
+        (self.folder / "appendonlydir").mkdir()
+        for name, line in ("nodes.conf", "cluster-enabled yes\n"), ("appendonlydir/appendonly.aof.manifest", "appendonly yes\n"):
+            with open(self.folder / name, "wb") as file:
+                file.truncate((64 << 20) + 1)
+            self.assertIn(f"{name}: the file is larger than 64 MiB", self.refused(self.conf(line)))
 
     @beyond_redis
     def test_a_renamed_log_is_left(self):

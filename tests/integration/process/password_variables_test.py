@@ -53,6 +53,15 @@ class PasswordVariables(unittest.TestCase):
             self.assertNotIn("hunter2", server.log() + pathlib.Path(f"/proc/{server.pid}/cmdline").read_text())
         self.assertNotIn("hunter2", files[0].read_text())
 
+    def test_a_tool_and_a_server_without_a_title_hide_a_password_among_their_arguments(self):
+        server = self.enterContext(Server(password="hunter2", set_proc_title="no", repl_diskless_sync_delay=60))
+        tool = self.enterContext(subprocess.Popen([server_binary(), "--backup", server.address, self.folder / "backup", "--requirepass", "hunter2"],
+                                                  stderr=subprocess.DEVNULL))
+        self.addCleanup(tool.kill)
+        wait_until(lambda: server.info()["connected_slaves"] == "1", 15, "the tool to wait for its snapshot")
+        for pid in server.pid, tool.pid:
+            self.assertRegex(pathlib.Path(f"/proc/{pid}/cmdline").read_text(), r"--requirepass \.\.\.\0*$")
+
     def test_a_new_password_applies_after_config_rewrite(self):
         conf = self.write("skein.conf", "hz 20\n")
         server = self.start(arguments=[conf])

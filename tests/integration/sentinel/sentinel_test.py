@@ -412,6 +412,7 @@ class ReadOnlyConfigFile(Watched, unittest.TestCase):
         sentinel.ask("SENTINEL", "SET", "shop", "quorum", "3")
         self.assertIn(b"kConfigurationNotWritten", sentinel.ask("SENTINEL", "DOCTOR"))
         self.assertEqual(1, sentinel.log().count("The configuration file cannot be written"))
+        self.assertEqual(0o600, (self.data / f"sentinel-{sentinel.port}.state").stat().st_mode & 0o777)
         self.restart()
         self.assertEqual(identity, sentinel.ask("SENTINEL", "MYID"))
         self.assertEqual("3", sentinel.facts()["quorum"])

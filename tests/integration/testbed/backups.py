@@ -20,14 +20,17 @@ def run_tool(task, address, path, *options, status=0, with_status=False):
 
 
 @contextlib.contextmanager
-def load_balancer(servers, inspect=lambda data: None):
-    """Yields an address that leads each connection to the next of `servers`. `inspect` sees what clients send, before the server does."""
+def load_balancer(servers, inspect=lambda data: None, edit_reply=lambda data: data):
+    """Yields an address that leads each connection to the next of `servers`. `inspect` sees what clients send, before the server does,
+    and `edit_reply` can change what the server sends."""
     def relay(client, server):
         with contextlib.suppress(OSError), client, socket.create_connection((server.host, server.port)) as node:
             while data := (source := select.select([client, node], [], [])[0][0]).recv(65536):
                 if source is client:
                     inspect(data)
-                (node if source is client else client).sendall(data)
+                    node.sendall(data)
+                else:
+                    client.sendall(edit_reply(data))
 
     def accept():
         with contextlib.suppress(OSError):

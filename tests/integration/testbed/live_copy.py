@@ -62,7 +62,7 @@ class Copy:
     def finish(self, status=0, timeout=60):
         """Checks the exit status, and returns the output."""
         assert self.wait(timeout) == status, f"the copy exited with {self.process.returncode}:\n{self.output}"
-        assert (self.state == "done") == (status == 0), self.output
+        assert (self.state == "done") == (status in (0, 2)), self.output
         return self.output
 
     def kill(self):

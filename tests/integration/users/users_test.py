@@ -217,6 +217,18 @@ class Clients(WithFiles):
         self.assertRaises(redis.exceptions.NoPermissionError, app.get, "other")
         self.assertEqual("other", admin.acl_log()[0]["object"])
 
+    def test_a_restricted_user_learns_only_the_names_of_its_own_keys(self):
+        server = self.server("user app on >x ~app:* &* +@all\n").start()
+        app, inbox = self.client(server, "app", "x"), self.client(server, "app", "x")
+        app.ask("CLIENT", "TRACKING", "ON", "REDIRECT", inbox.ask("CLIENT", "ID"), "BCAST")
+        inbox.ask("SUBSCRIBE", "__redis__:invalidate")
+        for setting in (None, "no"):
+            if setting:
+                server.ask("CONFIG", "SET", "acl-filter-keys", setting)
+            server.ask("MSET", "app:own", 1, "token", 1)
+            for reply in (inbox.read_reply(), app.request("SCAN", 0)):
+                self.assertEqual((True, setting == "no"), (b"app:own" in reply, b"token" in reply))
+
     def test_failed_login_logging_is_rate_limited(self):
         server = self.server("requirepass secret\n").start()
         unauthenticated = self.client(server)
