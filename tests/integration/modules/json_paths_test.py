@@ -112,11 +112,13 @@ class Versions(ModuleTest):
             self.assertEqual([{"José": i % 2} for i in range(100_000)], json.loads(server.ask("JSON.GET", "long")))
 
     def test_an_aof_keeps_escaped_angle_brackets_as_literals(self):
-        server = self.server(appendonly="yes")
-        server.ask("JSON.SET", "k", "$", '["a", "<a>"]')
+        server = self.server()
         server.terminate()
-        with open(max(server.folder.glob("appendonlydir/*.incr.aof")), "ab") as aof:
-            aof.write(request_bytes("JSON.DEL", "k", matching(r"\<a\>")))
+        # The base identifies the writer, without which JSON commands are not replayed.
+        base = (REPOSITORY / "tests/data/families/redis-8.8/all.rdb").read_bytes()
+        commands = request_bytes("JSON.SET", "k", "$", '["a", "<a>"]') + request_bytes("JSON.DEL", "k", matching(r"\<a\>"))
+        (server.folder / "appendonly.aof").write_bytes(base + commands)
+        server.options["appendonly"] = "yes"
         self.assertEqual(b'["a"]', server.start().ask("JSON.GET", "k"))
 
     def test_a_replica_reads_the_stream_alike(self):
