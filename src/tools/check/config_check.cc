@@ -1,5 +1,6 @@
 #include "config_check.h"
 
+#include <skein/base/server_address.h>
 #include <skein/base/text.h>
 #include <skein/server/dry_start.h>
 
@@ -27,7 +28,10 @@ CheckedConfig check_config(const CommandLine& command_line, const std::optional<
                            const std::function<Result<void>(const LoadedConfig&)>& check_machine) {
   const std::string& file = command_line.config_file;
   auto text = file.empty() ? std::string() : files()->read(file);
-  if (!text) return {{"can't open config file '" + file + "': " + text.error().message()}, std::nullopt};
+  if (!text) {
+    const std::string shown = file.contains("://") ? without_credentials(file) : file;
+    return {{"can't open config file '" + shown + "': " + text.error().message()}, std::nullopt};
+  }
   CheckedConfig checked;
   do {
     const auto disk = files();

@@ -62,6 +62,12 @@ class PasswordVariables(unittest.TestCase):
         for pid in server.pid, tool.pid:
             self.assertRegex(pathlib.Path(f"/proc/{pid}/cmdline").read_text(), r"--requirepass \.\.\.\0*$")
 
+    def test_an_error_does_not_repeat_the_password_of_a_url(self):
+        for task in ([], ["--check-config"], ["--check-takeover"]):
+            done = subprocess.run([server_binary(), *task, "redis://:hunter2@127.0.0.1:1"], capture_output=True, text=True, check=False)
+            self.assertIn("...@127.0.0.1:1", done.stderr)
+            self.assertNotIn("hunter2", done.stdout + done.stderr)
+
     def test_a_new_password_applies_after_config_rewrite(self):
         conf = self.write("skein.conf", "hz 20\n")
         server = self.start(arguments=[conf])
