@@ -2,6 +2,7 @@
 """Tests that a standalone primary that has crashed recovers the later writes of its replicas."""
 
 import os
+import re
 import shutil
 import signal
 import sys
@@ -121,8 +122,8 @@ class Recovers(Pair):
             with self.subTest(policy):
                 primary, replica = self.pair(appendfsync=policy, **AOF)
                 self.write(primary, "synced", replica)
-                wait_until(lambda primary=primary: primary.info()["aof_buffer_length"] == "0")
                 last = max(primary.folder.rglob("*.incr.aof"))
+                wait_until(lambda last=last: re.search(rb"synced9.*#SKEIN:\d", last.read_bytes(), re.DOTALL), 20, "a checksum record")
                 size = last.stat().st_size
                 self.write(primary, "lost", replica)
                 primary.kill()
