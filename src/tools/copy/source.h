@@ -24,10 +24,10 @@ class SourceNode {
   Result<std::vector<Reply>> ask(int db, const std::vector<BlockingClient::Words>& commands);
 
   // Reads the status. After the first call, it fails if the node must be scanned again.
+  Result<void> refresh(CommandKinds& kinds, LayoutCheck check);
   // Fails if the user's key patterns are too narrow, because SCAN and tracking then omit keys without an
   // error.
   Result<void> check_sees_all_keys();
-  Result<void> refresh(CommandKinds& kinds, LayoutCheck check);
 
  private:
   ShardConnection primary_;
