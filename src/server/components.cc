@@ -96,7 +96,7 @@ Components::Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEve
            sync_commit.refuses_read(db, command, arguments);
   };
   facts.lacks_room = [this](std::size_t bytes, std::size_t in_one_piece) {
-    return !memory_limit.fits(bytes) || !can_allocate(in_one_piece);
+    return !memory_limit.admit(bytes) || !can_allocate(in_one_piece);
   };
   facts.admit_command = std::bind_front(&ReadLeaseGate::admit, &read_lease);
   facts.run_discovery = std::bind_front(&DiscoveryPort::run, &discovery);

@@ -60,7 +60,8 @@ Result<void> Daemon::start() {
   }
   if (started) started = node_.settings_record.apply_file();
   if (started) started = node_.shared_applier.status();
-  if (started && !is_sentinel && node_.append_only.recover_enabled_state())
+  if (started && !is_sentinel &&
+      node_.append_only.recover_enabled_state(node_.loaded_files.has_older_release_run()))
     started = node_.config.set("appendonly", "yes");
   if (started) started = node_.acceptor.listen();
   if (started) started = node_.http.listen();

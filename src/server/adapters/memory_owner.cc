@@ -1,4 +1,8 @@
 // Tells MemoryLimit when keys may be evicted, and which memory does not count towards maxmemory.
+#include <utility>
+
+#include <fmt/format.h>
+
 #include "components.h"
 
 namespace skein {
@@ -31,6 +35,7 @@ class MemoryAdapter final : public Adapter<MemoryLimit::Owner> {
   void on_evicted() override {
     node_->replication.tell_owed_removals();
     node_->turns.count_pushes();
+    warn_once(logged_eviction_, "keys are evicted. To keep more keys, raise that limit");
   }
 
   void on_slice(microseconds took) override {
@@ -39,12 +44,23 @@ class MemoryAdapter final : public Adapter<MemoryLimit::Owner> {
 
   void on_refusal_changed() override {
     node_->gates.set(GateCause::kMemoryShort, node_->memory_limit.refuses());
-    if (!node_->memory_limit.refuses() || !node_->config->is_limited_by_container()) return;
-    node_->log.rate_limited(
-        "the container's memory limit", LogLevel::kWarning,
-        "The container's memory limit is nearly reached, so commands that need memory are "
-        "refused (OOM). Raise that limit, delete keys, or set a maxmemory-policy that evicts");
+    if (!node_->memory_limit.is_full()) return;
+    warn_once(logged_refusal_,
+              "commands that need memory are refused (OOM). Raise that limit, delete keys, or set a "
+              "maxmemory-policy that evicts");
   }
+
+ private:
+  // Logs an effect of the container's limit, unless it has been logged for the same limit.
+  void warn_once(std::uint64_t& logged, std::string_view effect) const {
+    const std::uint64_t limit = node_->config->container_memory_limit;
+    if (!node_->config->is_limited_by_container() || std::exchange(logged, limit) == limit) return;
+    node_->log.warning(fmt::format("The container's memory limit of {} MiB leaves {} MiB for data, so {}",
+                                   limit >> 20, node_->config->memory_ceiling >> 20, effect));
+  }
+
+  std::uint64_t logged_refusal_ = 0;
+  std::uint64_t logged_eviction_ = 0;
 };
 
 }  // namespace

@@ -282,7 +282,7 @@ Result<void> AofLoader::cut(const File& file, std::uint64_t whole) const {
     return refuse(fmt::format(
         ". The file is shorter than at shutdown, so writes are missing. Restore the whole file, or run "
         "'skein-check-aof --fix {}' to accept the loss",
-        manifest_));
+        shell_quote(manifest_)));
   }
   if (!parts_.settings.aof_load_truncated) {
     return refuse(fmt::format(

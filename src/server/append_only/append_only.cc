@@ -59,7 +59,9 @@ AppendOnly::AppendOnly(Parts parts, std::function<void()> changed)
     : state_(std::make_unique<State>(parts, std::move(changed))) {}
 AppendOnly::~AppendOnly() = default;
 
-bool AppendOnly::recover_enabled_state() { return state_->startup.recover_enabled_state(); }
+bool AppendOnly::recover_enabled_state(bool older_release_has_run) {
+  return state_->startup.recover_enabled_state(older_release_has_run);
+}
 void AppendOnly::load(bool has_rdb, std::function<void(Loaded)> done) {
   state_->startup.load(has_rdb, std::move(done));
 }
@@ -75,8 +77,10 @@ Result<void> AppendOnly::finish(bool allow_loss) {
   return closed;
 }
 
-// The marker stays if the AOF is still being loaded, because the RDB file has not been saved in that case.
+// The marker stays if the RDB file could not be saved: after an error, or during loading or a crash recovery.
 void AppendOnly::on_shutdown() {
+  const Parts& parts = state_->parts;
+  if (parts.loading.is_loading() || !parts.snapshots.last_error().empty()) return;
   if (state_->is_on() && !is_stuck()) state_->files.lock().set_stays_on(false);
 }
 

@@ -154,9 +154,10 @@ void Batches::refuse_input(Client& client) {
   // request only reads more keys, as one long MGET would, so the values that the replies point to stay valid.
   if (!is_last && output.has_loans() && batch_[index + 1].request.command == command) return;
   const bool is_served = is_last && client.batch.parsed == client.connection.input().size();
-  // If the client has a hard output buffer limit, send its zero-copy replies now, because accumulated replies
-  // would count against that limit.
-  const bool may_wait = output.has_loans() && output.size() < kMaxZeroCopyBytes && output.bound() == 0;
+  // If the client has a small hard output buffer limit, send its zero-copy replies now, because accumulated
+  // replies would count against that limit.
+  const bool may_wait = output.has_loans() && output.size() < kMaxZeroCopyBytes &&
+                        (output.bound() == 0 || output.bound() >= 8 * kMaxZeroCopyBytes);
   if (may_wait && !is_served && index + 1 == batch_.size()) {
     zero_copy_client_ = &client;
     zero_copy_command_ = command;

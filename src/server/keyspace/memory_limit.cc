@@ -64,6 +64,21 @@ bool MemoryLimit::fits(std::size_t bytes) const {
   return excess <= of_keys && may_free(parts_.keyspace, *rule, excess);
 }
 
+bool MemoryLimit::admit(std::size_t bytes) {
+  if (fits(bytes)) return true;
+  refused_at_ = read_boot_clock();
+  refusing_ceiling_ = parts_.settings.memory_ceiling;
+  owner_.on_refusal_changed();
+  return false;
+}
+
+bool MemoryLimit::is_full() const {
+  constexpr seconds kRecent{30};
+  return refuses() ||
+         (parts_.settings.is_limited_by_container() && refusing_ceiling_ == parts_.settings.memory_ceiling &&
+          read_boot_clock() - refused_at_ < kRecent);
+}
+
 MemoryVerdict MemoryLimit::make_room() {
   if (parts_.turn.is_held()) return verdict_;
   if (allocated_bytes() <= parts_.settings.effective_maxmemory() || !owner_.may_evict())

@@ -48,7 +48,7 @@ class MemoryLimit {
     virtual void on_evicted() = 0;
     // A slice has removed something, or tried to.
     virtual void on_slice(microseconds took) = 0;
-    // `refuses` has changed.
+    // `refuses` has changed, or `admit` has refused a command.
     virtual void on_refusal_changed() = 0;
   };
   MemoryLimit(Parts parts, Owner& owner);
@@ -65,6 +65,11 @@ class MemoryLimit {
   // Whether so many bytes more would be within the limit with all gone that may go. Evicts nothing: what fits
   // is taken at once, and room is made for it afterwards.
   [[nodiscard]] bool fits(std::size_t bytes) const;
+  // Like `fits`, for a command that is refused otherwise.
+  [[nodiscard]] bool admit(std::size_t bytes);
+  // Returns true while commands are refused, and for a while after the container's limit has refused a large
+  // one. The operator may not know of that limit, and large commands can fail long before small ones do.
+  [[nodiscard]] bool is_full() const;
   // Returns whether this many more bytes would be within the limit without any eviction.
   [[nodiscard]] bool has_free(std::size_t bytes) const {
     return !parts_.settings.has_memory_limit() || used() + bytes <= enough();
@@ -105,6 +110,8 @@ class MemoryLimit {
   std::size_t without_keys_;
   MonoTime exceeded_since_{};
   microseconds exceeded_before_{};
+  MonoTime refused_at_{};  // `admit` last failed at this time, under the following ceiling.
+  std::uint64_t refusing_ceiling_ = 0;
   bool continues_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -80,7 +80,7 @@ void KeyspaceReport::fill(NodeCondition& node) const {
   if (const Fragmentation& memory = parts_.defrag.fragmentation();
       should_suggest_defrag(parts_.config.settings(), memory))
     node.fragmentation = {.allocated = memory.allocated, .wasted = memory.wasted};
-  if (!parts_.memory_limit.refuses()) return;
+  if (!parts_.memory_limit.is_full()) return;
   node.memory_shortage = {.used = allocated_bytes(),
                           .limit = parts_.config->effective_maxmemory(),
                           .policy = parts_.config.text("maxmemory-policy").value_or(""),

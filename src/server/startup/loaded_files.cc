@@ -1,5 +1,6 @@
 #include "loaded_files.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <sstream>
 #include <utility>
@@ -50,6 +51,12 @@ std::string LoadedFiles::state_path() const {
 // A standalone server without persistence must leave nothing in its working directory.
 bool LoadedFiles::needs_records() const {
   return !parts_.settings.save.empty() || parts_.settings.appendonly || parts_.role.is_in_cluster() || rdb_;
+}
+
+// Those releases rewrite the state at each start, with at most four fields.
+bool LoadedFiles::has_older_release_run() const {
+  const std::string state = read_save_record(state_path());
+  return !state.empty() && std::ranges::count(state, ' ') < 4;
 }
 
 bool LoadedFiles::has_changed() const {
@@ -121,7 +128,7 @@ void LoadedFiles::on_loaded() {
   is_from_stopped_primary_ = needs_records() && FilesState::read(state_path()).was_primary;
   is_from_replica_start_ =
       (parts_.role.is_replica() || !parts_.settings.replicaof.host.empty()) && !is_from_stopped_primary_;
-  if (!needs_records()) return;
+  if (!needs_records() && !has_older_release_run()) return;
   note_ = FilesState::read(state_path()).note;
   FilesState{.is_placed = is_placed_, .note = note_}.write(state_path());
   if (!parts_.settings.dbfilename.empty()) DumpOrigins::start_record(parts_.snapshots.path());

@@ -33,6 +33,8 @@ class LoadedFiles {
   };
   explicit LoadedFiles(Parts parts) : parts_(parts) {}
 
+  // Before on_loaded(), returns whether release 0.4.0 or earlier was the last to load these files.
+  [[nodiscard]] bool has_older_release_run() const;
   // Startup calls one of the first two if it loads a file, and then on_loaded().
   void before_rdb_loads();
   void on_aof_loaded(bool was_edited);

@@ -383,6 +383,22 @@ class AppendOnlyTest(unittest.TestCase):
         self.assert_restarts_with(server, "0", 2)
 
     @beyond_redis
+    def test_aof_enabled_at_runtime_stays_on_if_the_stop_interrupts_a_crash_recovery(self):
+        server = self.start_and_enable_aof()
+        server.ask("CONFIG", "SET", "repl-diskless-sync-delay", 0)
+        with Server(replicaof=[server.host, server.port]) as replica:
+            wait_until(lambda: link_is_up(replica), 20)
+            server.ask("SET", "replicated", "1")
+            wait_same_data(server, replica)
+            wait_until(lambda: int(server.info()["aof_buffer_length"]) == 0 and "state=online" in server.info()["slave0"])
+            server.kill()
+        server.launch()
+        wait_until(lambda: "DB loaded from append only file" in server.log())
+        server.terminate()
+        self.start_and_load(server)
+        self.assertEqual(server.ask("DBSIZE"), 3)
+
+    @beyond_redis
     def test_aof_enabled_at_runtime_is_skipped_if_the_operator_wants_that(self):
         with self.subTest("it was turned off"):
             server = self.start_and_enable_aof()
@@ -395,6 +411,13 @@ class AppendOnlyTest(unittest.TestCase):
             self.start_and_load(server, appendonly="yes").kill()
             server.options["appendonly"] = "no"
             self.assert_restarts_with(server, "0", 1)
+        with self.subTest("Redis has saved later data"):
+            server = self.start_and_enable_aof()
+            server.kill()
+            with Server(reference_binary(), folder=str(server.folder)) as redis:
+                redis.ask("MSET", "a", "1", "b", "1")
+                redis.ask("SAVE")
+            self.assert_restarts_with(server, "0", 3)
         with self.subTest("an RDB file was placed"):
             server, other = self.start_and_enable_aof(), self.start_and_load(self.server(appendonly="no"))
             other.ask("MSET", "a", "1", "b", "1", "c", "1")

@@ -42,6 +42,22 @@ class ReleaseTest(unittest.TestCase):
         self.assertEqual([], list(server.folder.rglob("*.kept-*")))
 
 
+class AofEnabledAtRuntime(ReleaseTest):
+    def test_it_is_not_loaded_after_the_previous_release_has_run_without_it(self) -> None:
+        with Server(save="3600 1000") as server:
+            server.ask("CONFIG", "SET", "appendonly", "yes")
+            server.wait_rewritten()
+            server.ask("SET", "key", "old")
+            server.kill()
+            server.binary = PREVIOUS
+            server.start().ask("SET", "key", "new")
+            server.terminate()
+            server.binary = server_binary()
+            for _ in range(2):
+                self.assertEqual(b"new", server.start().ask("GET", "key"))
+                server.kill()
+
+
 class Positions(ReleaseTest):
     def test_a_replica_resyncs_partially_from_the_aof_of_the_other_release(self) -> None:
         for preamble in ("yes", "no"):

@@ -92,6 +92,19 @@ class ContainerMemoryLimit(SystemTest):
         server = self.start_limited(maxmemory="1gb", maxmemory_policy="allkeys-lru")
         self.assertEqual(b"+OK", self.write_beyond_the_ceiling(server))
         self.assertGreater(int(server.info()["evicted_keys"]), 0)
+        self.assertEqual(1, server.log().count("so keys are evicted"))
+
+    @needs_mounts
+    def test_refusals_of_large_writes_are_reported(self):
+        server = self.start_limited()
+        with server.connect() as client:
+            for _ in range(3):
+                self.assertRegex(client.request("SETRANGE", "key", self.CEILING, "x"), b"^-OOM")
+            client.ask("SET", "small", "1")
+        self.assertEqual(1, server.log().count("are refused (OOM). Raise that limit"))
+        self.assertIn(b"kMemoryFull", server.ask("CLUSTER", "DOCTOR", "JSON"))
+        self.lift_limit(server)
+        self.assertNotIn(b"kMemoryFull", server.ask("CLUSTER", "DOCTOR", "JSON"))
 
     @needs_mounts
     def test_a_replica_keeps_all_keys_of_its_primary(self):

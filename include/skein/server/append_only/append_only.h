@@ -55,7 +55,7 @@ class AppendOnly final : public AppendOnlyActions {
 
   // Returns true if the caller must set `appendonly yes`, because the previous process turned the AOF on at
   // runtime and then crashed. Call it once, before `load`.
-  [[nodiscard]] bool recover_enabled_state();
+  [[nodiscard]] bool recover_enabled_state(bool older_release_has_run);
 
   struct Loaded {
     Result<void> outcome;

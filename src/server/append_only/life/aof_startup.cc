@@ -51,7 +51,7 @@ AofStartup::AofStartup(const AppendOnly::Parts& parts, AofFiles& files, RewriteR
                 .jobs = parts.jobs,
                 .logger = parts.logger}) {}
 
-bool AofStartup::recover_enabled_state() {
+bool AofStartup::recover_enabled_state(bool older_release_has_run) {
   const AofDirectory folder(parts_.config.settings());
   const auto record = folder.peek_record();
   if (parts_.config->appendonly || !record || !record->stays_on) return false;
@@ -61,10 +61,13 @@ bool AofStartup::recover_enabled_state() {
     return false;
   }
   const std::string rdb = parts_.config->dbfilename.empty() ? "" : parts_.snapshots.find_dump();
-  if (!rdb.empty() && parts_.snapshots.dumps().origin_of(rdb) == DumpOrigin::kPlaced) {
-    parts_.logger.warning(fmt::format(
-        "Not loading the AOF in {}, which was on when the server crashed, because {} has been replaced since",
-        folder.path(), rdb));
+  // Redis and older releases ignore the marker. An RDB file that Redis has saved counts as placed.
+  if (older_release_has_run ||
+      (!rdb.empty() && parts_.snapshots.dumps().origin_of(rdb) == DumpOrigin::kPlaced)) {
+    parts_.logger.warning(
+        fmt::format("Not loading the AOF in {}, which was on when the server crashed, because {} since",
+                    folder.path(),
+                    older_release_has_run ? "an older release has run here" : rdb + " has been replaced"));
     files_.lock().set_stays_on(false);
     files_.lock().release();
     return false;

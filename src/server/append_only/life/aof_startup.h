@@ -21,7 +21,7 @@ class AofStartup {
   AofStartup(const AppendOnly::Parts& parts, AofFiles& files, RewriteRunner& rewriting);
 
   // These three functions implement those of the same names in AppendOnly.
-  [[nodiscard]] bool recover_enabled_state();
+  [[nodiscard]] bool recover_enabled_state(bool older_release_has_run);
   void load(bool has_rdb, std::function<void(AppendOnly::Loaded)> done);
   [[nodiscard]] Result<void> begin(const std::string& dump);
   // Implements DEBUG LOADAOF.
