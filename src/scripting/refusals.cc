@@ -42,7 +42,8 @@ std::string refuse_script_call(const ScriptState& script, const Command& command
                                std::string_view aof_error) {
   const std::uint32_t shut = script.gates & command.gates;
   if ((shut & gate::kStale) != 0) return "ERR Can not execute the command on a stale replica";
-  if ((shut & gate::kNoData) != 0) return std::string(errors::kReplicaHasNoData);
+  if ((shut & (gate::kNoData | gate::kReadOnly)) == gate::kNoData)
+    return std::string(errors::kReplicaHasNoData);
   const bool may_change =
       command.is(flag::kWrite | flag::kMayReplicate) || command.traits.updates_cached_value;
   if (may_change && (script.is_read_only_call || (script.flags & script_flag::kNoWrites) != 0))

@@ -76,9 +76,10 @@ std::uint32_t gates_of(const CommandSpec& spec, std::uint32_t flags) {
   // The calls of a script are judged one by one.
   const bool only_reads = has(flag::kReadOnly) || (spec.traits.reads_by_pattern && !has(flag::kWrite));
   if ((only_reads && !spec.traits.runs_script) || spec.traits.reads_libraries) gates |= gate::kUnwritten;
-  // A fast command without keys, such as DBSIZE, shows no key.
-  if (has(flag::kReadOnly) && !spec.traits.runs_script && (!spec.keys.empty() || !has(flag::kFast)))
-    gates |= gate::kNoData;
+  // A fast command without keys, such as DBSIZE, shows no key. On a writable replica, a write can show one.
+  const bool shows_keys =
+      spec.keys.empty() ? has(flag::kReadOnly) && !has(flag::kFast) : has(flag::kReadOnly | flag::kWrite);
+  if (shows_keys && !spec.traits.runs_script) gates |= gate::kNoData;
   if (spec.traits.tells_disk_trouble) gates |= gate::kDisk;
   if (!has(flag::kStale)) gates |= gate::kStale;
   if (!has(flag::kLoading)) gates |= gate::kLoading;

@@ -62,8 +62,9 @@ void shutdown(Call& call) {
     return call.reply.error("ERR SHUTDOWN FAILOVER is only supported in cluster mode.");
   // A call that runs long has changed the data halfway.
   if ((call.node.facts.gates & gate::kBusy) != 0 && !wish->request.nosave) return call.yield_to_long_call();
-  // Half a dataset must not replace the file it is being read from.
-  if ((call.node.facts.gates & gate::kLoading) != 0) {
+  // Half a dataset must not replace the file it is being read from. A recovery prevents the save itself, and
+  // is not resumed after an explicit NOSAVE.
+  if ((call.node.facts.gates & gate::kLoading) != 0 && !services_of(call).process.is_recovering()) {
     wish->request.save = false;
     wish->request.nosave = true;
   }

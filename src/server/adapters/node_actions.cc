@@ -13,7 +13,10 @@ namespace {
 
 class NodeActions final : public Adapter<ProcessActions> {
  public:
-  Result<void> shut_down(const ShutdownRequest& request) override { return node_->shutdown.begin(request); }
+  Result<void> shut_down(const ShutdownRequest& request) override {
+    if (request.nosave) node_->crash_recovery.discard_note();
+    return node_->shutdown.begin(request);
+  }
   [[nodiscard]] bool waits_to_shut_down() const override { return node_->stopping.ending.is_under_way(); }
   bool abort_shutdown() override { return node_->shutdown.abort(); }
   void on_sentinel_hello(std::string_view text) override {

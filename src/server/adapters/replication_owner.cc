@@ -31,9 +31,8 @@ class ReplicationAdapter final : public Adapter<ReplicationOwner> {
   void on_acknowledged() override { node_->shutdown.update(); }
 
   bool plan_replacement(const ReceivedSync& sync) override {
-    // A file without a position predates the primary's replicas, so their data continues it.
-    if (node_->crash_recovery.is_under_way() && !node_->replication.dataset().has_history()) return false;
-    return node_->discarded_data.plan_replacement(sync);
+    return node_->crash_recovery.is_under_way() ? node_->discarded_data.plan_recovery(sync)
+                                                : node_->discarded_data.plan_replacement(sync);
   }
 
   Result<void> keep_old_data(const std::string& snapshot) override {

@@ -101,7 +101,11 @@ std::optional<DiscardedData::Plan> DiscardedData::make_plan(const IncomingData& 
   const OutgoingData own = describe_own_data();
   const auto kind = copy_kind_for(decide_replacement(own, incoming));
   if (!kind) return std::nullopt;
-  Plan plan{*kind, Source::kNone, {own.keys, "", "", describe_loss(*kind, own)}};
+  return plan_copy(*kind, {own.keys, "", "", describe_loss(*kind, own)});
+}
+
+DiscardedData::Plan DiscardedData::plan_copy(CopyKind kind, NodeCondition::DiscardedKeys loss) const {
+  Plan plan{kind, Source::kNone, std::move(loss)};
   if (kind == CopyKind::kTail && !parts_.space.has_space_for_tail()) {
     plan.loss.error = "disk space is short";
   } else if (is_all_in_rdb()) {
@@ -121,6 +125,21 @@ std::optional<DiscardedData::Plan> DiscardedData::make_plan(const IncomingData& 
 bool DiscardedData::plan_replacement(const ReceivedSync& sync) {
   plan_ = sync.is_in_keyspace ? std::nullopt : make_plan(describe_sync(sync));
   return plan_ && plan_->source == Source::kSnapshot;
+}
+
+// The replica's data continues the primary's, so no write is lost. But an operator may have killed the
+// primary to undo a deletion, and then its files are the only copy of those keys.
+bool DiscardedData::plan_recovery(const ReceivedSync& sync) {
+  plan_.reset();
+  const std::uint64_t keys = parts_.keyspace.total_keys();
+  if (sync.is_in_keyspace || keys <= sync.keys) return false;
+  plan_ = plan_copy(
+      CopyKind::kLastCopy,
+      {keys, "", "",
+       fmt::format("after a crash, this primary has copied a replica's later data, which has only {} keys",
+                   sync.keys)});
+  plan_->is_for_recovery = true;
+  return plan_->source == Source::kSnapshot;
 }
 
 Result<std::string> DiscardedData::copy_as_rdb(const Plan& plan, const std::string& snapshot) {
@@ -183,6 +202,11 @@ void DiscardedData::announce(const Plan& plan) {
       fmt::format("A sync is replacing this node's {} keys, and writes may be lost: {}. {}", keys, cause,
                   copy.empty() ? "No complete copy is kept: " + error : "A copy is kept as " + copy);
   if (plan.kind == CopyKind::kPlacedFile) line += fmt::format(". To finish the restore, {}", kFinishRestore);
+  if (plan.is_for_recovery && !copy.empty()) {
+    line +=
+        ". If the keys were deleted on purpose or have expired, delete the copy. To return to it, stop the server "
+        "with SHUTDOWN NOSAVE, and restore the copy as a backup";
+  }
   plan.kind == CopyKind::kTail ? parts_.log.notice(line) : parts_.log.warning(line);
   record(plan.kind, plan.loss);
 }

@@ -48,6 +48,8 @@ class DiscardedData {
   [[nodiscard]] Result<void> keep_old_data(const std::string& snapshot);
   void before_new_data(DataReplacement by);
   void before_partial_resync();
+  // Takes the place of plan_replacement() if a crashed primary copies the dataset of its replica.
+  [[nodiscard]] bool plan_recovery(const ReceivedSync& sync);
 
   [[nodiscard]] bool is_outdated_cache() const;  // See OutgoingData.
   // Returns false if this node is configured to leave no data on its disk, even after a full sync.
@@ -67,6 +69,7 @@ class DiscardedData {
     Source source;
     NodeCondition::DiscardedKeys loss;
     bool keeps_aof = false;
+    bool is_for_recovery = false;
   };
   struct Report {
     NodeCondition::DiscardedKeys loss;
@@ -76,6 +79,7 @@ class DiscardedData {
   [[nodiscard]] OutgoingData describe_own_data() const;
   [[nodiscard]] bool is_all_in_rdb() const;
   [[nodiscard]] std::optional<Plan> make_plan(const IncomingData& incoming) const;
+  [[nodiscard]] Plan plan_copy(CopyKind kind, NodeCondition::DiscardedKeys loss) const;
   [[nodiscard]] Result<std::string> copy_as_rdb(const Plan& plan, const std::string& snapshot);
   void announce(const Plan& plan);
 

@@ -9,12 +9,15 @@
 #include <skein/base/clock.h>
 #include <skein/config/config.h>
 #include <skein/disk/directory_sync.h>
+#include <skein/disk/dump_target.h>
 #include <skein/doctor/condition.h>
 #include <skein/server/append_only/append_only.h>
+#include <skein/server/cluster/cluster_runner.h>
 #include <skein/server/log/log.h>
 #include <skein/server/process/job_thread.h>
 #include <skein/server/replication/replication.h>
 #include <skein/server/sentinel/sentinel_handover.h>
+#include <skein/server/snapshots/snapshots.h>
 #include <skein/services/info_facts.h>
 #include <skein/session/session_registry.h>
 
@@ -25,8 +28,34 @@ namespace skein {
 
 bool CrashRecovery::is_persistent_standalone() const {
   const Settings& settings = parts_.sync.config.settings();
-  return !parts_.role.is_sentinel() && !parts_.role.is_on_bus() && settings.replicaof.host.empty() &&
+  const Role& role = parts_.role;
+  if (role.is_on_bus() && role.cluster().node().group.group_state() != GroupState::kPlain) return false;
+  return !role.is_sentinel() && settings.replicaof.host.empty() &&
          (!settings.save.empty() || settings.appendonly);
+}
+
+// Returns whether an operator has chosen the loaded files since the crash. Besides a placed file, that shows
+// in an AOF that has been removed, or in an RDB file that is a copy of the last one.
+bool CrashRecovery::has_restored_files() const {
+  if (parts_.loaded_files.is_placed()) return true;
+  if (parts_.loaded_files.is_from_aof()) return false;
+  const std::string path = parts_.sync.snapshots.path();
+  // After an interrupted recovery, the copy's RDB file stands in for the AOF.
+  if (parts_.sync.config->appendonly &&
+      parts_.sync.snapshots.dumps().origin_of(path) != DumpOrigin::kFullSync)
+    return true;
+  const DumpTarget target(path);
+  return target.kind() == DumpTarget::Kind::kPlain && FileStamp::of(path) &&
+         target.has_marked_other_file(path);
+}
+
+// A restored file has no marker until the next save, but it must not count as restored again after a crash.
+void CrashRecovery::mark_own_rdb() const {
+  const std::string path = parts_.sync.snapshots.path();
+  const DumpTarget target(path);
+  if (target.kind() == DumpTarget::Kind::kPlain && FileStamp::of(path) &&
+      target.has_marked_other_file(path) && !parts_.sync.snapshots.dumps().is_foreign(path))
+    target.mark_as_own(path);
 }
 
 void CrashRecovery::begin(std::function<void()> done) {
@@ -36,8 +65,7 @@ void CrashRecovery::begin(std::function<void()> done) {
   // An AOF can have later writes than any replica, and without a position nothing would show that.
   const bool is_incomparable =
       !loaded && parts_.loaded_files.is_from_aof() && parts_.sync.keyspace.total_keys() > 0;
-  if (note.replicas == 0 || !is_persistent_standalone() || parts_.loaded_files.is_placed() ||
-      is_incomparable) {
+  if (note.replicas == 0 || !is_persistent_standalone() || has_restored_files() || is_incomparable) {
     keeps_note_ = true;
     update_note();
     return done();
@@ -47,7 +75,8 @@ void CrashRecovery::begin(std::function<void()> done) {
                     dataset.history().ancestry, read_boot_clock());
   parts_.sync.logger.notice(fmt::format(
       "This primary was not shut down cleanly. Waiting up to {} seconds for its {} replica(s), which may have "
-      "later writes than its files. Clients get LOADING meanwhile",
+      "later writes than its files. Clients get LOADING meanwhile. "
+      "To serve its own files instead, stop the replicas before you start the primary",
       PrimaryRecovery::kWait.count(), note.replicas));
   parts_.sync.loading.hold(Loading::Hold::kClientsAndSaves);
 }
@@ -73,6 +102,7 @@ void CrashRecovery::update_note() {
   }
   if (note == before) return;
   parts_.loaded_files.set_replica_note(note);
+  if (note.replicas > 0) mark_own_rdb();
   // The note must survive a power failure. If it is lost, a replica still keeps a copy of its data.
   parts_.sync.jobs.submit([path = parts_.sync.snapshots.path()] { (void)sync_folder_of(path); });
 }
@@ -81,6 +111,10 @@ void CrashRecovery::stop() {
   keeps_note_ = false;
   copy_.reset();
   recovery_.reset();
+}
+
+void CrashRecovery::discard_note() {
+  if (recovery_) parts_.loaded_files.set_replica_note({});
 }
 
 bool CrashRecovery::on_recovery_offer(const Session& session, std::string_view text) {

@@ -53,6 +53,8 @@ class CrashRecovery {
   void update_note();
   // Abandons a copy and leaves the note as it is, because the server is exiting.
   void stop();
+  // Makes the next start serve the files without a recovery.
+  void discard_note();
 
   [[nodiscard]] bool is_under_way() const { return recovery_.has_value(); }
   // These two implement the functions of the same names in ProcessActions.
@@ -72,6 +74,8 @@ class CrashRecovery {
   };
 
   [[nodiscard]] bool is_persistent_standalone() const;
+  [[nodiscard]] bool has_restored_files() const;
+  void mark_own_rdb() const;
   void on_installed(const FullSync::Installed& installed);
   void fail_copy(std::string_view why);
   void finish_if_done();

@@ -10,7 +10,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Server, deep, reference_binary, wait_until  # noqa: E402
+from testbed import Server, deep, free_port, reference_binary, wait_until  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.releases import PREVIOUS  # noqa: E402
 from testbed.replication import OPTIONS, syncs, wait_caught_up, wait_link_down, wait_same_data  # noqa: E402
@@ -85,11 +85,11 @@ class Recovers(Pair):
         self.write(primary, "after the copy", replica, below)
         self.crash(primary)
         primary.ask("SAVE")
-        primary.ask("DEL", "first0")
+        primary.ask("RENAME", "first0", "renamed")
         wait_caught_up(primary, replica, below)
         self.crash(primary)
         self.write(primary, "last", replica, below)
-        self.assertEqual([3019] * 3, [each.ask("DBSIZE") for each in (primary, replica, below)])
+        self.assertEqual([3020] * 3, [each.ask("DBSIZE") for each in (primary, replica, below)])
         self.assertEqual(1, len({each.ask("DEBUG", "DIGEST") for each in (primary, replica, below)}))
         self.assertEqual(0, syncs(primary)[0], "the replica continues without a full sync")
         self.assertEqual([], copies(primary) + copies(replica) + copies(below))
@@ -155,6 +155,30 @@ class Recovers(Pair):
         self.assert_keys(20, primary, behind, ahead)
         self.assertEqual(1, primary.log().count(COPIES))
 
+    def test_with_a_group_name_outside_a_group(self):
+        primary, replica = self.pair(group_name="main", group_discovery_port=0, cluster_port=free_port(), **SAVES)
+        self.write(primary, "key", replica)
+        self.crash(primary)
+        self.assert_keys(10, primary, replica)
+
+    def test_the_files_are_kept_if_the_replica_has_fewer_keys(self):
+        for options in (SAVES, AOF | {"appendfsync": "always"}):
+            with self.subTest(options):
+                primary, replica = self.pair(**options)
+                self.write(primary, "precious", replica)
+                primary.ask("SAVE")
+                sizes = {file: file.stat().st_size for file in primary.folder.rglob("*.incr.aof")}
+                primary.ask("FLUSHDB")
+                wait_caught_up(primary, replica)
+                primary.kill()
+                for file, size in sizes.items():
+                    os.truncate(file, size)
+                wait_serving(primary.launch())
+                self.assert_keys(0, primary, replica)
+                self.assertIn("has only 0 keys", findings(primary)["kNewerDataDiscarded"]["text"])
+                self.assertIn("To return to it", primary.log())
+                self.assertTrue(any(b"precious9" in file.read_bytes() for file in copies(primary)))
+
     def test_with_tls_and_a_replication_user(self):
         options = {"make": tls_server, "password": "secret", "tls_replication": "yes"}
         primary = self.start(user=["copier", "on", ">pass", "+psync", "+replconf", "+ping"], **options, **SAVES)
@@ -182,7 +206,9 @@ class Interrupted(Pair):
             self.assertTrue(client.request("REPLCONF", "recovery-data", "REDIS").startswith(b"-ERR"))
         self.assertIn(replica.address, findings(primary)["kLoading"]["text"])
         self.assertIsNotNone(replica.ask("GET", "key1"))
-        self.assertEqual(0, primary.terminate())
+        with primary.connect() as client:
+            client.send(b"SHUTDOWN\r\n")
+            self.assertEqual(0, primary.wait())
         self.crash_into_slow_copy(primary, replica)
         self.crash(primary)
         self.assert_keys(10, primary, replica)
@@ -259,6 +285,40 @@ class DoesNotRecover(Pair):
         primary.kill()
         shutil.move(primary.folder / "backup", primary.folder / "dump.rdb")
         self.assert_restarts_with(10, primary, replica)
+
+    def test_with_a_copy_of_the_last_snapshot_until_the_next_crash(self):
+        primary, replica = self.pair(**SAVES)
+        self.write(primary, "saved", replica)
+        primary.ask("SAVE")
+        shutil.copy(primary.folder / "dump.rdb", primary.folder / "backup")
+        primary.ask("FLUSHDB")
+        wait_caught_up(primary, replica)
+        primary.kill()
+        shutil.move(primary.folder / "backup", primary.folder / "dump.rdb")
+        self.assert_restarts_with(10, primary, replica)
+        self.write(primary, "later", replica)
+        self.crash(primary)
+        self.assert_keys(20, primary, replica)
+
+    def test_after_the_aof_was_moved_away(self):
+        primary, replica = self.pair(**AOF)
+        self.write(primary, "saved", replica)
+        primary.ask("SAVE")
+        primary.ask("FLUSHDB")
+        wait_caught_up(primary, replica)
+        primary.kill()
+        shutil.move(primary.folder / "appendonlydir", primary.folder / "before")
+        self.assert_restarts_with(10, primary, replica)
+
+    def test_after_shutdown_nosave_during_the_recovery(self):
+        primary, replica = self.pair(**SAVES)
+        self.write(primary, "key", replica)
+        self.crash_into_slow_copy(primary, replica)
+        with primary.connect() as client:
+            client.send(b"SHUTDOWN NOSAVE\r\n")
+            primary.wait()
+        primary.log_path.unlink()
+        self.assert_restarts_with(0, primary, replica)
 
     def test_as_a_cache(self):
         primary, replica = self.pair()

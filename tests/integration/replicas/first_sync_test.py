@@ -151,6 +151,10 @@ class ReadsBeforeTheFirstSync(unittest.TestCase):
             self.assertEqual(0, client.ask("DBSIZE"))
         self.assertEqual(("0", "1"), (replica.info()["loading"], replica.info()["awaits_first_sync"]))
         self.assertIn("first sync", findings(replica)["kLoading"]["text"])
+        for read_only, error in (("no", b"-LOADING"), ("yes", b"-READONLY")):
+            replica.ask("CONFIG", "SET", "replica-read-only", read_only)
+            with replica.connect() as client:
+                self.assertTrue(client.request("INCR", "key").startswith(error))
         replica.ask("CONFIG", "SET", "replica-serve-stale-data", "no")
         with replica.connect() as client:
             self.assertTrue(client.request("GET", "key").startswith(b"-MASTERDOWN"))
