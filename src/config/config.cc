@@ -197,6 +197,11 @@ Result<void> Config::set(const Directive& row, std::span<const std::string> word
     if (result) admit_private_addresses(false);
     return result;
   }
+  if (row.name == "tls-cluster") {
+    auto result = assign(settings_, row, words, adding);
+    if (result) settings_.is_tls_cluster_implied = false;
+    return result;
+  }
   // A refusal must leave what was there; checks come last, as a wrong type is the plainer reason.
   if (row.check == nullptr) return assign(settings_, row, words, adding);
   Settings changed = settings_;

@@ -50,6 +50,17 @@ bool is_part_of_aof_path(const Directive& row) {
   return row.name == "dir" || row.name == "appenddirname" || row.name == "appendfilename";
 }
 
+// The defaults of a TLS-only node are chosen at startup. A reload changes these directives only through a
+// line.
+bool keeps_tls_default(const Directive& row, const LoadedConfig& now, const Config& running) {
+  if (row.name != "tls-cluster" && row.name != "tls-cluster-accept-plain") return false;
+  const auto has_line = [&](const Directive& one) {
+    return std::ranges::count(now.lines, &one, &SettingLine::row) != 0;
+  };
+  return (now.config->is_tls_cluster_implied || running->is_tls_cluster_implied) && !has_line(row) &&
+         !has_line(directive("tls-cluster"));
+}
+
 void find_overridden_edits(const ConfigAsRead& last, const LoadedConfig& now, ReloadPlan& plan) {
   for (const SettingLine& line : now.lines) {
     const SettingLine& final_line =
@@ -119,6 +130,10 @@ ReloadPlan plan_reload(const ConfigAsRead& last, const LoadedConfig& now, const 
     const std::string wanted = now.config.text(row);
     const std::string before = last.config.text(row);
     const std::string current = given.text(row);
+    if (keeps_tls_default(row, now, running)) {
+      restore_value(plan.next_as_read, row, before);
+      continue;
+    }
     if (enforced_entry(sharing.settings(), row.name) != nullptr) {
       if (wanted != current) plan.report.shared.emplace_back(row.name);
       // The edit stays pending, so that a reload applies it once the name is ignored or released.
@@ -127,7 +142,8 @@ ReloadPlan plan_reload(const ConfigAsRead& last, const LoadedConfig& now, const 
     }
     const std::string next =
         row.name == "client-output-buffer-limit" ? merge_output_limits(before, wanted, current) : wanted;
-    const bool is_to_change = next != current && wanted != before;
+    const bool ends_default = row.name == "tls-cluster" && running->is_tls_cluster_implied;
+    const bool is_to_change = ends_default || (next != current && wanted != before);
     const bool is_deferred =
         defers_aof && (row.name == "appendonly" || (row.name == "save" && wanted.empty()));
     if (is_to_change && is_settable(row) && !is_deferred) {

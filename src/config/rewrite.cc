@@ -210,10 +210,16 @@ std::string rewrite(std::string_view old_text, const Config& config, const std::
   return rewriter.text();
 }
 
-std::vector<const Directive*> differences(const Config& a, const Config& b) {
+// Returns the directives that the next start would not get as they are running. An explicit `tls-cluster yes`
+// or `protected-mode yes` is stricter than the same value as a default, so it needs a line.
+std::vector<const Directive*> differences(const Config& next, const Config& running) {
   std::vector<const Directive*> rows;
   for (const auto& row : all_directives()) {
-    if (row.has_value() && a.text(row) != b.text(row)) rows.push_back(&row);
+    const bool is_laxer =
+        (row.name == "tls-cluster" && next->is_tls_cluster_implied && !running->is_tls_cluster_implied) ||
+        (row.name == "protected-mode" && next->admits_private_addresses &&
+         !running->admits_private_addresses);
+    if (row.has_value() && (is_laxer || next.text(row) != running.text(row))) rows.push_back(&row);
   }
   return rows;
 }
@@ -249,6 +255,9 @@ RewrittenConfig rewrite_config(std::string_view old_text, const Config& config, 
   for (const std::string_view name : kPasswordDirectives) {
     if (config.text(directive(name)) == next.command_line.password) more.included.insert(&directive(name));
   }
+  // A line would make the default explicit.
+  if (config->is_tls_cluster_implied)
+    more.included.insert({&directive("tls-cluster"), &directive("tls-cluster-accept-plain")});
   RewrittenConfig result;
   for (;;) {
     result.text = rewrite(old_text, config, start_directory, more, extent);

@@ -41,8 +41,8 @@ std::string_view describe(BusTrouble trouble) {
       return "the other end has a cluster-secret, or another password in masterauth or requirepass";
     case BusTrouble::kNoPassword:
       return "an unknown node has not proved that it has this node's password. To add it, give it the same "
-             "masterauth or requirepass, send CLUSTER MEET with its address to a member, or set "
-             "cluster-secret-mode accept meanwhile";
+             "masterauth or requirepass. If it runs Redis or Skein 0.4.0, set cluster-secret-mode accept on "
+             "the members until it has joined, or in a cluster send CLUSTER MEET with its address to a member";
     case BusTrouble::kProtectedMode:
       return "protected mode refuses unknown nodes on other hosts. To add one, set the same requirepass on "
              "every node, or protected-mode no on a trusted network";

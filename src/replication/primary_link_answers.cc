@@ -233,7 +233,13 @@ void PrimaryLinkMachine::on_auth_answer(const std::string& line, MonoTime now, E
             line));
     return;
   }
+  const bool is_first = rejection_ != LinkRejection::kPassword;
   fail(fmt::format("Unable to AUTH to MASTER: {}", line), now, effects);
+  if (is_first && settings_.is_password_implied && rejection_in(line) == LinkRejection::kPassword) {
+    say(effects, Say::Level::kWarning,
+        "This replica logs in with its requirepass, because masterauth is unset, and ACL SETUSER changes neither. "
+        "Set requirepass or masterauth to the primary's password");
+  }
 }
 
 void PrimaryLinkMachine::ask(const std::optional<Place>& place, Effects& effects) {

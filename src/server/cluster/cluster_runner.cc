@@ -179,12 +179,12 @@ BusAdmission ClusterRunner::check_admission(std::string_view remote_ip, std::str
   if (is_known_peer(sender_of(packet))) return BusAdmission::kMember;
   const BusAdmission admission = admission_of_unknown(owner_.is_protected_from(remote_ip));
   if (!needs_signature(admission)) return admission;
-  // A member queries its seeds under a random ID. It gets the treatment of its own ID, so that one that
-  // cannot sign still finds the members whose addresses have changed.
-  const NodeId asker = seed_query_sender(packet);
+  // A member uses a random ID to query its seeds, and while its restart guard keeps it silent. It gets the
+  // treatment of its own ID, so that one that cannot sign still reaches the others.
+  const NodeId asker = find_anonymous_sender(packet, remote_ip, node_->topology());
   const bool is_unsigned_member =
       !asker.is_none() && is_known_peer(asker) && bus_.signers().info_of(asker) == nullptr;
-  return is_unsigned_member ? BusAdmission::kSeedQuery : admission;
+  return is_unsigned_member ? BusAdmission::kAnonymousMember : admission;
 }
 
 std::optional<NodeCondition::OpenBus> ClusterRunner::open_bus_condition() const {
@@ -412,13 +412,22 @@ void ClusterRunner::on_bus_accept_failed(std::string_view why) {
 // Anybody who finds the port can cause this, as often as he likes.
 void ClusterRunner::on_bus_trouble(BusKey link, std::string_view peer, BusTrouble trouble) {
   const bool is_members = link_of(link).is_inbound() ? bus_.is_vouched_for(link) : true;
-  const EventLevel level = (trouble == BusTrouble::kOverLimit || is_refusal(trouble)) && is_members
-                               ? EventLevel::kWarning
-                           : is_refusal(trouble) ? EventLevel::kNotice
-                                                 : EventLevel::kVerbose;
+  const bool is_warning = is_refusal(trouble) || (trouble == BusTrouble::kOverLimit && is_members);
+  if (is_refusal(trouble) && !is_new_refusal(peer, trouble)) return;
   const std::string_view why = describe(trouble);
-  owner_.log_outsider(fmt::format("closed cluster bus links ({})", why), level,
+  // The summary of suppressed lines has only the first sentence, without the remedy.
+  owner_.log_outsider(fmt::format("closed cluster bus links ({})", why.substr(0, why.find(". "))),
+                      is_warning ? EventLevel::kWarning : EventLevel::kVerbose,
                       fmt::format("Closing cluster bus link {} with {}: {}", link, peer, why));
+}
+
+bool ClusterRunner::is_new_refusal(std::string_view peer, BusTrouble trouble) {
+  constexpr std::chrono::minutes kRepeatAfter{10};
+  constexpr std::size_t kMaxLogged = 256;
+  const MonoTime now = read_boot_clock();
+  std::erase_if(logged_refusals_, [&](const auto& entry) { return now - entry.second >= kRepeatAfter; });
+  return logged_refusals_.size() < kMaxLogged &&
+         logged_refusals_.try_emplace({std::string(peer), trouble}, now).second;
 }
 
 void ClusterRunner::on_bus_name_unknown(std::string_view name, std::string_view why) {

@@ -1,5 +1,6 @@
 #include "shared_edit.h"
 
+#include <algorithm>
 #include <set>
 
 #include <fmt/format.h>
@@ -7,6 +8,7 @@
 #include <skein/acl/shared_users.h>
 #include <skein/acl/users.h>
 #include <skein/base/clock.h>
+#include <skein/base/sha256.h>
 #include <skein/base/text.h>
 #include <skein/config/config.h>
 #include <skein/resp/key_errors.h>
@@ -87,6 +89,14 @@ class SharedEditor {
         "ERR This node cannot parse the shared rules of that user. Use a node with a later release, or begin with the rule 'reset'");
   }
 
+  // Returns whether the replicas log in as `user` with a shared masterauth, and `user` has no other password.
+  [[nodiscard]] bool shares_only_password_of(const User& user) const {
+    return config_->masteruser.empty() && document_.find("masterauth") != nullptr &&
+           !config_->masterauth.empty() &&
+           (user.takes_any_password ||
+            (user.digests.size() == 1 && user.digests.front() == sha256_hex(config_->masterauth)));
+  }
+
   Result<void> set_directives(Arguments arguments) {
     std::vector<const Directive*> rows;
     for (std::size_t i = 0; i + 1 < arguments.size(); i += 2) {
@@ -115,10 +125,13 @@ class SharedEditor {
       }
       auto user = user_to_edit(kDefaultUserName, false);
       if (!user) return user.error();
+      const bool moves_masterauth =
+          config_->masterauth_follows_requirepass() ||
+          (!std::ranges::contains(rows, &directive("masterauth")) && shares_only_password_of(*user));
       set_only_password(*user, config_->requirepass);
       put(shared_user_name(kDefaultUserName), encode_shared_user(*user));
       // The other nodes get only a hash of the password, which an unset masterauth cannot follow.
-      if (config_->masterauth_follows_requirepass() && !config_->requirepass.empty()) {
+      if (moves_masterauth && !config_->requirepass.empty()) {
         (void)config_.set("masterauth", config_->requirepass);
         put("masterauth", config_->masterauth);
       }

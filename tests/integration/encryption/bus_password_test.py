@@ -76,6 +76,8 @@ class Admission(BusCase):
                 wait_log(first, REFUSAL)
                 if binary is None:
                     wait_until(lambda node=outsider: "password" in findings(node).get("kShutOut", {}).get("text", ""), 20, "the finding")
+                    wait_log(outsider, "Check that both nodes have the same password")
+                    self.assertEqual(1, first.log().count(REFUSAL))
                 self.assertEqual(2, len(nodes(first)))
                 first.ask("CLUSTER", "MEET", outsider.host, outsider.port)
                 wait_joined(first, second, outsider)
@@ -197,6 +199,16 @@ class Operations(BusCase):
     def test_a_mixed_cluster_is_created_with_a_redis_node_first(self):
         self.create([reference_binary(), server_binary()] * 2, replicas=0)
 
+    def test_a_replica_logs_once_why_its_implied_password_is_outdated(self):
+        primary = self.enterContext(Server(**ALONE))
+        primary.ask("ACL", "SETUSER", "default", ">new", f"<{PASSWORD}")
+        primary.password = "new"
+        replica = self.enterContext(Server(replicaof=[primary.host, primary.port], **ALONE))
+        wait_until(lambda: replica.log().count("Unable to AUTH") > 1, 15, "two attempts")
+        self.assertEqual(1, replica.log().count("Set requirepass or masterauth"))
+        replica.ask("CONFIG", "SET", "masterauth", "new")
+        wait_until(lambda: replica.info("replication")["master_link_status"] == "up", 15, "the replica to sync")
+
     def test_a_replica_with_a_password_follows_a_primary_without_one(self):
         for binary in (None, reference_binary()):
             with Server(binary, repl_diskless_sync_delay=0) as primary, Server(replicaof=[primary.host, primary.port], **ALONE) as replica:
@@ -229,6 +241,51 @@ class Operations(BusCase):
         wait_joined(*cluster.servers)
 
 
+@unittest.skipUnless(PREVIOUS, "SKEIN_PREVIOUS is not set")
+class OlderNodes(BusCase):
+    def test_from_the_previous_release_a_node_joins_a_group(self):
+        for options in ({}, {"password": PASSWORD}, {"password": PASSWORD, "cluster_secret": "s" * 32}):
+            with self.subTest(options), Group(**options) as group:
+                group.primary.ask("SET", "key", 1)
+                old = group.add(binary=PREVIOUS).start()
+                if list(options) == ["password"]:
+                    wait_log(group.primary, REFUSAL)
+                    for server in group.servers[:3]:
+                        server.ask("CONFIG", "SET", "cluster-secret-mode", "accept")
+                wait_until(lambda node=old: request(node, "DBSIZE") == b":1\r\n", 30, "the node to join")
+                self.assertNotIn("kQuorumUnsupported", findings(group.wait_healthy()))
+
+    def test_from_the_previous_release_nodes_form_and_join_a_cluster(self):
+        ports = [free_port() for _ in range(3)]
+        options = {"password": None, "cluster_seeds": [f"127.0.0.1:{port}" for port in ports], "cluster_replicas": 0,
+                   "sync_replication": "yes", "cluster_quorum": "nodes"}
+        servers = [self.node(binary, port=port, **options) for binary, port in zip((None, None, PREVIOUS), ports, strict=True)]
+        wait_until(lambda: all(server.info().get("sync_quorum") == "nodes" for server in servers), 30, "the nodes to vote")
+        wait_joined(*servers, self.node(PREVIOUS, **options))
+
+    def test_from_the_previous_release_a_copied_node_is_detected(self):
+        member = self.enterContext(Group()).primary
+        twin = Server(PREVIOUS, group_name=member.options["group-name"])
+        self.addCleanup(twin.stop)
+        (twin.folder / "nodes.conf").write_bytes((member.folder / "nodes.conf").read_bytes())
+        self.assertEqual(1, twin.launch().wait())
+        self.assertIn("was copied from a node that is running", twin.log())
+
+    def test_from_the_previous_release_a_primary_returns_without_its_data(self):
+        group = self.enterContext(Group(binary=PREVIOUS, password=PASSWORD, cluster_node_timeout=6000))
+        old = group.primary
+        for server in group.replicas:
+            server.terminate()
+            server.binary = server_binary()
+            server.start()
+            group.wait_healthy()
+        old.ask("SET", "key", 1)
+        old.kill()
+        old.start()
+        self.assertEqual(b"1", group.wait_healthy().ask("GET", "key"))
+        self.assertFalse([server.address for server in group.servers if REFUSAL in server.log()])
+
+
 class TlsOnlyNodes(BusCase):
     def tls_node(self, binary=None, identity=None, **options):
         return self.enterContext(tls_server(binary, identity, cluster_enabled="yes", tls_replication="yes", **options))
@@ -236,14 +293,44 @@ class TlsOnlyNodes(BusCase):
     def wait_encrypted(self, servers):
         wait_until(lambda: all("safe now" in findings(server)["kPlainBusAccepted"]["cure"] for server in servers), 30, "only TLS links")
 
-    def test_the_bus_uses_tls_and_the_last_step_survives_a_restart(self):
-        port = free_port()
-        server = Server(port=port)
+    def node_with_file(self, **more):
+        """Returns a node that has not started, and its configuration file."""
+        server = Server()
         self.addCleanup(server.stop)
         conf = server.folder / "skein.conf"
-        lines = usual().directives | {"bind": server.host, "port": 0, "tls-port": port, "tls-replication": "yes", "cluster-enabled": "yes"}
-        conf.write_text("".join(f"{name} {value}\n" for name, value in lines.items()))
+        lines = usual().directives | {"bind": server.host, "port": 0, "tls-port": server.port, "tls-replication": "yes", "cluster-enabled": "yes"}
+        conf.write_text("".join(f"{name} {value}\n" for name, value in (lines | more).items()))
         server.options, server.arguments, server.tls = {}, [str(conf)], usual().context()
+        return server, conf
+
+    def test_only_an_explicit_value_is_written_and_forbids_plaintext(self):
+        for by_reload in (False, True):
+            server, conf = self.node_with_file()
+            server.start().ask("CONFIG", "REWRITE")
+            self.assertNotIn("tls-cluster", conf.read_text())
+            if by_reload:
+                conf.write_text(conf.read_text() + "tls-cluster yes\ntls-cluster-accept-plain yes\n")
+            server.ask("CONFIG", *(["RELOAD"] if by_reload else ["SET", "tls-cluster", "yes"]))
+            server.ask("CONFIG", "REWRITE")
+            self.assertLessEqual({"tls-cluster yes", "tls-cluster-accept-plain yes"}, set(conf.read_text().splitlines()))
+            plain = self.node(password=None)
+            server.ask("CLUSTER", "MEET", plain.host, plain.port)
+            wait_until(lambda node=server: "kShutOut" in findings(node), 20, "TLS to fail repeatedly")
+            self.assertNotIn("tries plaintext next", server.log())
+
+    def test_a_reload_does_not_choose_the_default_again(self):
+        plain = f"port {free_port()}\n"
+        for at_start, edited, expected in ((plain, "", "no"), ("", plain, "yes")):
+            server, conf = self.node_with_file(**{"cluster-port": free_port()})
+            text = conf.read_text()
+            conf.write_text(text + at_start)
+            server.start()
+            conf.write_text(text + edited)
+            server.ask("CONFIG", "RELOAD")
+            self.assertEqual([expected] * 2, [setting(server, name) for name in ("tls-cluster", "tls-cluster-accept-plain")])
+
+    def test_the_bus_uses_tls_and_the_last_step_survives_a_restart(self):
+        server, _ = self.node_with_file()
         other = self.tls_node()
         server.start().ask("CLUSTER", "MEET", other.host, other.port)
         wait_joined(server, other)

@@ -73,6 +73,16 @@ class NextStarts : public testing::Test {
   Config config_;
 };
 
+TEST_F(NextStarts, AnExplicitProtectedModeOutlastsTheImagesDefault) {
+  command_line_.platform = CommandLine::Platform::kImage;
+  start("hz 20\n");
+  expect_the_same_after_a_restart();
+  EXPECT_TRUE(config_->admits_private_addresses);
+  set("protected-mode", "yes");
+  expect_the_same_after_a_restart();
+  EXPECT_FALSE(config_->admits_private_addresses);
+}
+
 TEST_F(NextStarts, SavePointsOfAnIncludedFileDoNotAddUp) {
   files_["inc.conf"] = "save 900 1\nsave 60 5\n";
   for (const std::string text :

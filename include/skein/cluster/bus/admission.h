@@ -11,11 +11,11 @@ namespace skein {
 enum class BusAdmission : std::uint8_t {
   kMember,  // The sender is a known node.
   // The packet is accepted as it is.
-  kSeedQuery,   // A known node that does not sign queries its seeds, which it does under a random ID.
-  kOpenPort,    // The client port would serve an anonymous client from that address.
-  kAcceptMode,  // The operator has set cluster-secret-mode accept.
-  kNoSecret,    // Clients need a password, but this node has none of its own to sign with.
-  kNewNode,     // This node has no peers, keys or seeds, so any cluster may add it.
+  kAnonymousMember,  // A known node that does not sign has sent it under a random ID.
+  kOpenPort,         // The client port would serve an anonymous client from that address.
+  kAcceptMode,       // The operator has set cluster-secret-mode accept.
+  kNoSecret,         // Clients need a password, but this node has none of its own to sign with.
+  kNewNode,          // This node has no peers, keys or seeds, so any cluster may add it.
   // The packet must be signed.
   kNeedsPassword,
   kProtectedMode,
@@ -33,7 +33,7 @@ struct AdmissionState {
   bool is_new_node = false;
 };
 
-// Decides about a packet from an unknown node. Never returns kMember or kSeedQuery.
+// Decides about a packet from an unknown node. Never returns kMember or kAnonymousMember.
 [[nodiscard]] BusAdmission decide_admission(const AdmissionState& state);
 
 // Returns the bus secret for a password. Takes a few milliseconds, to slow down guessing from a captured

@@ -155,6 +155,8 @@ class ClusterRunner final : public ClusterActions,
   [[nodiscard]] bool is_known_peer(const NodeId& id) const;
   [[nodiscard]] BusAdmission check_admission(std::string_view remote_ip,
                                              std::string_view packet) const override;
+  // Returns true, at most every ten minutes for each peer and cause, if the refusal should be logged.
+  [[nodiscard]] bool is_new_refusal(std::string_view peer, BusTrouble trouble);
   BusKey on_bus_accepted() override;
   void on_bus_up(BusKey link) override;
   void on_bus_down(BusKey link) override;
@@ -222,6 +224,7 @@ class ClusterRunner final : public ClusterActions,
   asio::steady_timer wake_timer_;
   std::map<std::string, NameLookup> lookups_;  // pending, by name
   std::map<NodeId, std::shared_ptr<Probe>> probes_;
+  std::map<std::pair<std::string, BusTrouble>, MonoTime> logged_refusals_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::shared_ptr<Save> save_;  // the one under way, or failed and waiting to be tried again
   std::string save_error_;

@@ -54,12 +54,22 @@ std::string encode_ping_of_nobody(Random& random, const NodeSettings& settings, 
                           settings.mark_packets);
 }
 
-NodeId seed_query_sender(std::string_view bytes) {
+NodeId find_anonymous_sender(std::string_view bytes, std::string_view remote_ip, const Topology& topology) {
   const auto decoded = decode_packet(bytes);
   const auto* packet = std::get_if<Packet>(&decoded);
-  if (packet == nullptr || packet->type != MessageType::kPing) return {};
-  const auto question = forming::parse_question(packet->forming);
-  return question ? question->asker : NodeId{};
+  if (packet == nullptr || !packet->marked || packet->gossip_count != 0 || packet->current_epoch != Epoch{})
+    return {};
+  if (packet->type != MessageType::kPing && packet->type != MessageType::kPong) return {};
+  if (!packet->forming.empty()) {
+    const auto question = forming::parse_question(packet->forming);
+    return question ? question->asker : NodeId{};
+  }
+  NodeId sender;
+  topology.for_each_node([&](NodeIndex, const Node& node) {
+    if (!node.in_handshake() && node.address.ip == remote_ip && node.address.bus_port == packet->bus_port)
+      sender = node.id;
+  });
+  return sender;
 }
 
 TwinVerdict judge_twin_answer(std::string_view bytes, const NodeId& own_id) {

@@ -164,7 +164,8 @@ void Decisions::decide_soon(std::string_view verdict, std::string text) {
 
 void Decisions::note_lost_handshake(NodeIndex index, bool by_stranger, MonoTime now) {
   const NodeAddress& address = topology_.node(index).address;
-  const bool connected = links(index).out_is_up;
+  const bool was_closed = links(index).out_lost != MonoTime{};
+  const bool connected = links(index).out_is_up || was_closed;
   const auto same = [&](const LostHandshake& lost) {
     return lost.address.ip == address.ip && lost.address.bus_port == address.bus_port;
   };
@@ -172,6 +173,7 @@ void Decisions::note_lost_handshake(NodeIndex index, bool by_stranger, MonoTime 
   if (std::erase_if(lost_handshakes_, same) == 0) {
     auto text = fmt::format("Handshake with {} timed out: {} its bus port {}", address_text(address),
                             connected ? "no answer came from" : "could not connect to", address.bus_port);
+    if (was_closed) text += ". Check that both nodes have the same password, cluster-secret and TLS settings";
     if (!by_stranger) {
       decide_soon(connected ? "kNoAnswer" : "kNoConnection", std::move(text));
     } else if (lost_meet_pace_.next(now)) {

@@ -228,6 +228,11 @@ std::optional<std::vector<NodeId>> NodeQuorum::choose_acceptors() const {
 bool NodeQuorum::refuse(const Arrival& arrival) {
   if (arrival.packet.has_capabilities || find_record_with_claim() == nullptr) return false;
   if (!arrival.sender.is_none() && !health(arrival.sender).hearsay) return false;
+  // Version 0.4.0 omits the capabilities from packets with a random ID, such as seed queries. Those add no
+  // member, and an older release is still refused at its MEET or handshake.
+  if (arrival.packet.marked && arrival.sender.is_none() && arrival.origin.link.is_inbound() &&
+      arrival.packet.type != MessageType::kMeet)
+    return false;
   refused_peer_ = fmt::format("{}:{}", arrival.origin.remote_ip, arrival.packet.port);
   refused_at_ = arrival.now.mono;
   return true;

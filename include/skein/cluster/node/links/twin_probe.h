@@ -17,6 +17,7 @@
 
 namespace skein {
 
+class Topology;
 class Random;
 struct NodeSettings;
 struct SavedState;
@@ -43,7 +44,9 @@ enum class TwinVerdict {
 };
 [[nodiscard]] TwinVerdict judge_twin_answer(std::string_view packet, const NodeId& own_id);
 
-// Returns the node that names itself in a member's query to its seeds, or none for any other packet.
-[[nodiscard]] NodeId seed_query_sender(std::string_view bytes);
+// Returns the node that a packet with a random ID claims to come from, or none. A seed query names its
+// sender. A silent node's ping and a report of a failed save are attributed by their address.
+[[nodiscard]] NodeId find_anonymous_sender(std::string_view bytes, std::string_view remote_ip,
+                                           const Topology& topology);
 
 }  // namespace skein
