@@ -90,7 +90,7 @@ skein_layer(server/replication SEES base resp config stats keyspace persist repl
 skein_layer(server/append_only SEES base resp config stats keyspace persist append_only replication session command dispatch services disk
                                     server/log server/process server/clients server/snapshots server/replication
             FOLDERS life)
-skein_layer(server/migrations SEES base resp config keyspace dispatch services net server/clients)
+skein_layer(server/migrations SEES base resp config keyspace dispatch services net server/log server/clients)
 skein_layer(server/cluster SEES base config keyspace session pubsub doctor cluster/bus cluster/settings cluster/node dispatch services net disk server/process)
 skein_layer(server/sentinel SEES base resp config disk sentinel services net server/log)
 skein_layer(server SEES base doctor resp config stats keyspace persist command/table acl session command pubsub dispatch scripting services commands commands/cluster commands/reports tls net disk server/log server/process server/clients

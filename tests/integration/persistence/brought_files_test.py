@@ -155,7 +155,7 @@ class DataFromOtherServers(FilesTest):
             self.addCleanup(file.close)
             fcntl.flock(file, fcntl.LOCK_EX)
         holder = f"process {server.pid} on host {socket.gethostname()}"
-        fix = re.search(f"{holder}.*Only if that server's machine is off.*remove the lock: (cp .*lock')", self.startup_error(server))
+        fix = re.search(f"{holder}.*Only if that server's machine is off.*remove the lock: (cp .*lock'?)", self.startup_error(server))
         subprocess.run(fix[1], shell=True, check=True)
         self.assertIn("another server is writing to the file", self.startup_error(server), "a lock held on this host is never stale")
         # Remove the manifest's comment lines, which identify the host.

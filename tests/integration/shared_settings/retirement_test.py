@@ -184,7 +184,12 @@ class Safeguards(RetirementTest):
         wait_log(self.server, "WITHOUT THE AOF")
         self.assertFalse(accepts(self.server, "default", "wrong"))
         self.server.password = None
-        restart(self.server)
+        self.server.kill()
+        self.server.start()
+        self.assertTrue(accepts(self.server, "default", "wrong"))
+        self.assertEqual("yes", setting(self.server, "appendonly"), "an AOF that was turned on at runtime stays on after a crash")
+        self.server.terminate()
+        self.server.start()
         self.assert_kept(False)
 
     def test_the_retired_file_can_be_put_back(self):
