@@ -116,7 +116,7 @@ std::optional<Problem> shut_out(const NodeCondition& node) {
   if (!is_shut_out(node)) return std::nullopt;
   return describe_refusals(
       node, "most nodes are reachable but reject this node's cluster bus connections: ",
-      "give this node the same password, cluster-secret, tls-cluster and CA as the others. Do this before following "
+      "give this node the same cluster-secret, password, tls-cluster and CA as the others. Do this before following "
       "any advice about unreachable nodes");
 }
 
@@ -124,7 +124,7 @@ std::optional<Problem> call_refused(const NodeCondition& node) {
   if (node.refused_links.empty() || is_shut_out(node)) return std::nullopt;
   return describe_refusals(
       node, "these bus ports are reachable, but TLS or authentication fails: ",
-      "give these nodes the same password, cluster-secret, tls-cluster and CA as the others");
+      "give these nodes the same cluster-secret, password, tls-cluster and CA as the others");
 }
 
 std::string name_members(const NodeCondition::BusSecret& secret, bool (*is_meant)(const Member&)) {

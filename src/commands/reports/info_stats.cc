@@ -168,9 +168,9 @@ void write_stats_section(const InfoSource& from, InfoText& to) {
     to.field("tls_handshakes_failed", facts.handshakes_failed, counter("skein_tls_handshakes_failed_total"));
   }
   if (facts.bus_secret) {
-    to.field("cluster_secret_signers", facts.bus_secret->signers);
+    to.field("cluster_secret_signers", facts.bus_secret->signers, gauge("redis_cluster_secret_signers"));
     to.field("cluster_secret_packets_refused", facts.bus_secret->packets_refused,
-             counter("skein_cluster_packets_refused_total"));
+             counter("skein_cluster_packets_refused_total"), gauge("redis_cluster_secret_packets_refused"));
   }
   to.field("sync_full", replication.full_syncs, counter("redis_replica_resyncs_full"));
   to.field("sync_partial_ok", replication.partial_syncs, counter("redis_replica_partial_resync_accepted"));

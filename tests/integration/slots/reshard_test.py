@@ -108,7 +108,13 @@ class Moves:
     def setUpClass(cls):
         cls.cluster = Cluster(cls.binaries, password=PASSWORD).start()
         cls.addClassCleanup(cls.cluster.stop)
+        # redis-cli introduces every node to the first one, which would refuse those that cannot prove the password.
+        is_mixed = cls.binaries[0] == SKEIN and REDIS in cls.binaries and REDIS != SKEIN
+        if is_mixed:
+            cls.cluster.servers[0].ask("CONFIG", "SET", "cluster-secret-mode", "accept")
         cls.cluster.create(replicas=cls.replicas)
+        if is_mixed:
+            cls.cluster.servers[0].ask("CONFIG", "SET", "cluster-secret-mode", "require")
         cls.first, cls.second, cls.third = cls.cluster.servers[:3]
         cls.values = {}
         client = RedisCluster(startup_nodes=[ClusterNode(cls.first.host, cls.first.port)], password=PASSWORD)
