@@ -47,10 +47,6 @@ std::optional<Problem> loading(const NodeCondition& node) {
             *node.recovers_from,
         "none: wait for the copy to finish. To serve without the replica's later writes, stop that replica"};
   }
-  if (!node.loading_percent && node.awaits_first_sync) {
-    return Problem{"reads of keys get LOADING: this replica has no data until its first sync",
-                   "wait for the sync, or read from the primary. If no sync starts, the log shows why"};
-  }
   if (!node.loading_percent) return std::nullopt;
   return Problem{fmt::format("data is being loaded, {} % so far, and clients get LOADING",
                              *node.loading_percent),

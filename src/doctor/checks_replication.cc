@@ -67,6 +67,7 @@ std::optional<Problem> primary_lost(const NodeCondition& node) {
   std::string text = fmt::format("this replica has no link to its primary {}", lost.address);
   text += lost.down_seconds < 0 ? ", and has never synced with it: do not promote it"
                                 : fmt::format(", for {} s", lost.down_seconds);
+  if (node.awaits_first_sync) text += "; reads of keys get LOADING until its first sync";
   if (lost.rejection == LinkRejection::kExpiredCertificate)
     return Problem{text + "; the primary's certificate has expired",
                    "renew the certificate of " + lost.address};

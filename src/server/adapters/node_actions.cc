@@ -21,6 +21,7 @@ class NodeActions final : public Adapter<ProcessActions> {
   bool abort_shutdown() override { return node_->shutdown.abort(); }
   void on_sentinel_hello(std::string_view text) override {
     node_->sentinels.watchers().on_hello(text, node_->facts.now.mono);
+    node_->crash_recovery.update_note();
   }
   void on_told_to_be_primary(bool by_sentinel) override {
     node_->role_changes.end_resignation();

@@ -338,9 +338,6 @@ class DoesNotRecover(Pair):
     def test_under_sentinel(self):
         primary, replica = self.pair(**SAVES)
         primary.ask("PUBLISH", "__sentinel__:hello", f"127.0.0.1,{replica.port},{'a' * 40},0,main,127.0.0.1,{primary.port},0")
-        # The primary updates its note when a replica connects, and otherwise on the next cron tick.
-        replica.ask("CLIENT", "KILL", "TYPE", "master")
-        wait_until(lambda: syncs(primary)[1] == 1, 20, "the partial resync")
         self.write(primary, "key", replica)
         primary.kill()
         self.assert_restarts_with(0, primary, replica)

@@ -150,7 +150,6 @@ class ReadsBeforeTheFirstSync(unittest.TestCase):
             self.assert_refuses_reads(client)
             self.assertEqual(0, client.ask("DBSIZE"))
         self.assertEqual(("0", "1"), (replica.info()["loading"], replica.info()["awaits_first_sync"]))
-        self.assertIn("first sync", findings(replica)["kLoading"]["text"])
         for read_only, error in (("no", b"-LOADING"), ("yes", b"-READONLY")):
             replica.ask("CONFIG", "SET", "replica-read-only", read_only)
             with replica.connect() as client:
@@ -168,7 +167,8 @@ class ReadsBeforeTheFirstSync(unittest.TestCase):
 
     def test_a_promotion_allows_reads_and_a_later_replicaof_does_not_stop_them(self):
         primary = self.start(repl_diskless_sync_delay=NEVER, shutdown_timeout=0)
-        replica = self.start(replicaof=[primary.host, primary.port])
+        replica = self.start(replicaof=[primary.host, primary.port], masteruser="nobody", masterauth="wrong")
+        wait_until(lambda: "get LOADING" in str(findings(replica)), 20, "the finding")
         for target in (["NO", "ONE"], [primary.host, primary.port]):
             replica.ask("REPLICAOF", *target)
             self.assertIsNone(replica.ask("GET", "key"))

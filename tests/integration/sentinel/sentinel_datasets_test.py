@@ -84,6 +84,11 @@ class RestartFromAof(Monitored):
         self.aof, = self.primary.folder.glob("appendonlydir/*.incr.aof")
         replid = self.primary.info("replication")["master_replid"].encode()
         wait_until(lambda: replid in self.aof.read_bytes(), 10, "the first checksum record")
+        # Until the Sentinel's first hello, the primary would recover from its replicas by itself.
+        with self.primary.connect() as client:
+            client.send(b"SUBSCRIBE __sentinel__:hello\r\n")
+            self.assertIn(b"subscribe", client.read_reply())
+            self.assertIn(b"shop", client.read_reply())
 
     def restart_with_aof_up_to(self, last_value):
         """The file then ends without a checksum record, as it does when a busy server loses power."""
