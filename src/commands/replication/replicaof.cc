@@ -62,7 +62,8 @@ void replicaof(Call& call) {
     call.reply.error(kInvalidPort);
     return;
   }
-  if (!is_host_text(call.arg(1))) {
+  // A URL is refused, because its password would be logged at each attempt to connect.
+  if (!is_host_text(call.arg(1)) || call.arg(1).contains('@')) {
     call.reply.error("ERR Invalid master host");
     return;
   }

@@ -24,6 +24,11 @@ TEST_F(Replicaof, FollowsAndStops) {
   }
 }
 
+TEST_F(Replicaof, RefusesAUrlWithAPassword) {
+  EXPECT_EQ(run("REPLICAOF", "redis://user:secret@host", "6379"), error("ERR Invalid master host"));
+  EXPECT_THAT(replication.asked, IsEmpty());
+}
+
 TEST_F(Replicaof, StoppingIsNothingForAPrimary) {
   EXPECT_EQ(run("REPLICAOF", "NO", "ONE"), ok());
   EXPECT_THAT(replication.asked, IsEmpty());
