@@ -34,13 +34,14 @@ std::vector<LibraryVersions::Version> LibraryVersions::choose() const {
   return chosen;
 }
 
-void LibraryVersions::warn_of_differences() const {
+bool LibraryVersions::warn_of_differences() const {
   for (const Version& version : choose()) {
     if (const std::size_t count = by_name_.at(version.name).size(); count > 1)
       print_warning(fmt::format(
           "the shards have {} versions of the function library {}. A restore gives all shards the version of {}",
           count, quote(version.name), fmt::join(version.origins, ", ")));
   }
+  return std::ranges::any_of(by_name_, [](const auto& library) { return library.second.size() > 1; });
 }
 
 }  // namespace skein

@@ -19,7 +19,8 @@ class LibraryVersions {
   // For each library, returns the version that the most shards have. In a tie, the version that was found
   // last wins. The result is sorted by the number of shards, highest first.
   [[nodiscard]] std::vector<Version> choose() const;
-  void warn_of_differences() const;
+  // Returns whether any library has several versions.
+  bool warn_of_differences() const;
 
  private:
   std::map<std::string, std::vector<Version>> by_name_;

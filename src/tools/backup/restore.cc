@@ -136,7 +136,7 @@ class Restore {
       fingerprint_ += format_slot_ranges(options_.slots);
       return;
     }
-    versions.warn_of_differences();
+    if (versions.warn_of_differences()) options_.completeness.mark_incomplete();
     libraries_ = versions.choose();
   }
 
@@ -213,6 +213,7 @@ class Restore {
       // its function names.
       print_warning(fmt::format("the function library {} of {} is left out: {}", quote(library.name),
                                 library.origins.front(), loaded.error().message()));
+      options_.completeness.mark_incomplete();
       ++skipped_libraries_;
       break;
     }

@@ -355,7 +355,7 @@ class Problems(Backups):
         self.assertIn('2 versions of the function library "common"', self.run_tool("--backup"))
         for primary in self.primaries:
             primary.ask("FUNCTION", "FLUSH")
-        self.assertRegex(self.run_tool("--restore"), '(?s)"common".*"before" .* is left out.*2 function libraries')
+        self.assertRegex(self.finish(self.launch_tool("--restore"), 2), '(?s)"common".*"before" .* is left out.*2 function libraries')
         self.assertEqual([42] * 6, [primary.ask("FCALL", name, 0) for primary in self.primaries for name in ("answer", "other")])
 
 
