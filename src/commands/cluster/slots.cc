@@ -1,6 +1,9 @@
 // CLUSTER subcommands about slots: who owns them, where they move, which keys are in them.
+#include <algorithm>
+
 #include <skein/base/checksums.h>
 #include <skein/base/text.h>
+#include <skein/command/handling/key_filter.h>
 #include <skein/command/table/grammar.h>
 #include <skein/services/cluster_actions.h>
 #include <skein/services/migration_actions.h>
@@ -106,6 +109,10 @@ void getkeysinslot(Call& call, ClusterNode&) {
   const Slot which{static_cast<std::uint16_t>(*slot)};
   if (call.keyspace.context().hidden.has(which)) return call.reply.array(0);
   const auto entries = call.keyspace.db(0).entries_in_slot(which, static_cast<std::size_t>(*count));
+  // A filtered list would make a resharding tool leave keys behind.
+  if (hides_keys(call) &&
+      !std::ranges::all_of(entries, [&](const Entry* entry) { return may_be_told(call, entry->key()); }))
+    return call.reply.error("NOPERM This slot has keys that the user may not read. Listing them needs %R~*");
   call.reply.array(entries.size());
   for (const Entry* entry : entries) call.reply.bulk(entry->key());
 }

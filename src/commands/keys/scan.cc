@@ -4,7 +4,7 @@
 #include "cluster_cursor.h"
 #include "family.h"
 
-#include <skein/acl/verdict.h>
+#include <skein/command/handling/key_filter.h>
 #include <skein/command/handling/scan_options.h>
 #include <skein/command/node_facts.h>
 #include <skein/command/table/grammar.h>
@@ -14,15 +14,6 @@
 namespace skein {
 
 namespace {
-
-bool hides_keys(const Call& call) {
-  return call.session.shuts(gate::kRights) && call.node.settings.acl_filter_keys &&
-         !may_read_all_keys(*call.session.user);
-}
-
-bool may_be_told(const Call& call, std::string_view key) {
-  return !hides_keys(call) || may_read_key(*call.session.user, key);
-}
 
 // Returns the only slot that can have keys matching the pattern, if there is such a slot.
 std::optional<Slot> only_slot_of(const Call& call, std::optional<std::string_view> pattern) {

@@ -207,6 +207,17 @@ class OtherServers(WithFiles):
 
 
 class Clients(WithFiles):
+    def test_the_keys_of_a_slot_are_listed_only_if_the_user_may_read_them(self):
+        server = self.server("cluster-enabled yes\nuser app on >secret ~{a}app:* +@all\n").start()
+        server.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+        wait_until(lambda: "cluster_state:ok" in server.ask_text("CLUSTER", "INFO"), 10, "the cluster to serve")
+        app, listing = self.client(server, "app", "secret"), ("CLUSTER", "GETKEYSINSLOT", server.ask("CLUSTER", "KEYSLOT", "a"), 10)
+        server.ask("SET", "{a}app:1", 1)
+        self.assertEqual([("$", b"{a}app:1")], app.ask(*listing))
+        server.ask("SET", "{a}other", 1)
+        self.assertRegex(app.request(*listing), b"^-NOPERM")
+        self.assertEqual(2, len(server.ask(*listing)))
+
     def test_redis_py_creates_a_user_and_authenticates_as_it(self):
         server = self.server("").start()
         admin = self.enterContext(redis.Redis(port=server.port))
