@@ -386,7 +386,7 @@ class AppendOnlyTest(unittest.TestCase):
     def test_aof_enabled_at_runtime_stays_on_if_the_stop_interrupts_a_crash_recovery(self):
         server = self.start_and_enable_aof()
         server.ask("CONFIG", "SET", "repl-diskless-sync-delay", 0)
-        with Server(replicaof=[server.host, server.port]) as replica:
+        with Server(replicaof=[server.host, server.port], enable_debug_command="yes") as replica:
             wait_until(lambda: link_is_up(replica), 20)
             server.ask("SET", "replicated", "1")
             wait_same_data(server, replica)
