@@ -18,7 +18,7 @@ from testbed.findings import findings  # noqa: E402
 from testbed.groups import Group  # noqa: E402
 from testbed.mounts import is_permitted  # noqa: E402
 from testbed.releases import PREVIOUS  # noqa: E402
-from testbed.shared_settings import setting  # noqa: E402
+from testbed.shared_settings import apply, setting, sharing_cluster  # noqa: E402
 from testbed.steady import roles  # noqa: E402
 from testbed.sync import request, wait_log  # noqa: E402
 from testbed.tls import Authority, TlsCluster, home, tls_server, usual  # noqa: E402
@@ -175,6 +175,14 @@ class Operations(BusCase):
                 change_password(server, password)
                 primary.ask("SET", "key", server.port)
         self.assertIs(primary, group.wait_healthy())
+
+    def test_an_unset_masterauth_follows_each_change_of_the_shared_password(self):
+        servers = self.enterContext(sharing_cluster(password=PASSWORD, masterauth=None)).servers
+        self.assertEqual("", setting(servers[0], "masterauth"))
+        for password in ("new", "newer"):
+            apply(servers[0], "CONFIG", "SET", "requirepass", password)
+            servers[0].password = password
+            self.assertEqual(password, setting(servers[0], "masterauth"))
 
     def test_a_node_that_lost_its_nodes_conf_joins_again(self):
         group = self.enterContext(Group(**ALONE))

@@ -134,9 +134,7 @@ class InCluster(SharingTest):
         resume(self.b)
 
     def test_a_new_shard_gets_everything(self):
-        self.change("CONFIG", "SET", "requirepass", "earlier")
-        self.change("CONFIG", "SET", "requirepass", "first", "timeout", 900)
-        self.assertEqual("first", setting(self.a, "masterauth"))
+        self.change("CONFIG", "SET", "requirepass", "first", "masterauth", "first", "timeout", 900)
         self.change("ACL", "SETUSER", "app", "on", ">shared")
         self.change("FUNCTION", "LOAD", library("lib", 1))
         for server in self.servers:
