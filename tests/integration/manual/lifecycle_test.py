@@ -157,7 +157,8 @@ class Lifecycle:
     def install(self):
         variables = run("bash", "-ec", script_of("production", "Prepare the hosts") + "declare -p password secret")
         self.endpoint = Endpoint("10.0.0.1", re.findall(r'password="(\w+)"', variables), group=self.group, timeout=1)
-        script = script_of("production", self.section)
+        # The page asks for this line while a node runs 0.4.0.
+        script = script_of("production", self.section).replace("\nEOF", f"\n{quoted('production', 'masterauth $password')}\nEOF")
         self.ports = [int(port) for port in re.findall(r"skein-server@(\d+)", script)]
         for number in (1, 2, 3):
             host = self.add_host(number, "previous")
@@ -173,6 +174,7 @@ class Lifecycle:
                     .replace("_*", "*").replace("install ", "install -y -o Dpkg::Options::=--force-confold ", 1))
             self.wait_healthy()
         self.assertFalse(builds & {re.search(r"redis_build_id:\w+", info)[0] for info, _ in self.reports()})
+        self.on_all(f"sed -i '/^masterauth /d' /{SHARED_FILE}")
 
     def monitor(self):
         self.on_all(indented_commands("monitoring", "Prometheus"))

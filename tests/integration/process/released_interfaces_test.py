@@ -29,7 +29,7 @@ from testbed.tls import usual  # noqa: E402
 
 MODULES = {"builtin_modules": ["json", "bloom"]}
 # CHANGELOG.md has an upgrade step for each of these.
-REMOVED = {"kSyncLeaseUnsupported"}
+REMOVED = {"kSyncLeaseUnsupported", "kContainerMemory", ("acl-filter-keys", "default", "no"), ("tls-verify-host", "default", "no")}
 Facts = Iterator[tuple[object, ...]]
 
 
