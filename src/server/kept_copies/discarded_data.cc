@@ -205,7 +205,7 @@ void DiscardedData::announce(const Plan& plan) {
   if (plan.is_for_recovery && !copy.empty()) {
     line +=
         ". If the keys were deleted on purpose or have expired, delete the copy. To return to it, stop the server "
-        "with SHUTDOWN NOSAVE, and restore the copy as a backup";
+        "with SHUTDOWN NOSAVE, and restore the copy as a backup, which discards the recovered writes";
   }
   plan.kind == CopyKind::kTail ? parts_.log.notice(line) : parts_.log.warning(line);
   record(plan.kind, plan.loss);
