@@ -103,17 +103,20 @@ TEST_F(Appending, SyncsCanBeLeftOutWhileAChildWrites) {
 TEST_F(Appending, OnAFullDiskWritesAreRefusedAndReadsServedUntilThereIsRoom) {
   ASSERT_TRUE(start_appending());
   fill_disk();
-  ASSERT_EQ(say("SET a 1"), kOk);
+  Caller& writer = connect();
+  writer.send("SET a 1");
+  await_trouble(true);
   EXPECT_EQ(say("SET b 2"), "-MISCONF Errors writing to the AOF file: File too large\r\n");
   EXPECT_EQ(values("a b"), "1 -");
   EXPECT_EQ(info("aof_last_write_status"), "err");
-  EXPECT_EQ(info("aof_unwritten_acknowledged_bytes"), std::to_string(as_arrays("SET a 1").size()));
+  EXPECT_EQ(info("aof_unwritten_acknowledged_bytes"), "0");
   tick_files(seconds{1});
   EXPECT_EQ(info("aof_last_write_status"), "err");
+  EXPECT_EQ(writer.take(), "");
 
   size_limit_.reset();
   tick_files(seconds{3});
-  EXPECT_EQ(info("aof_unwritten_acknowledged_bytes"), "0");
+  EXPECT_EQ(writer.await(), kOk);
   EXPECT_EQ(say("SET c 3"), kOk);
   ASSERT_TRUE(start_appending());
   EXPECT_EQ(values("a b c"), "1 - 3");
@@ -146,20 +149,24 @@ TEST_F(Appending, UnderAlwaysAWriterThatHasWaitedTooLongIsLetGoUnanswered) {
   EXPECT_TRUE(writer.is_closed());
 }
 
-TEST_F(Appending, AWeakerPolicyAnswersWritersThatWaitForAFullDisk) {
+TEST_F(Appending, AWeakerPolicyDoesNotAcknowledgeAFailedWrite) {
   ASSERT_TRUE(start_syncing("always"));
   fill_disk();
   Caller& writer = connect();
   writer.send("SET a 1");
   await_trouble(true);
   ASSERT_EQ(say("CONFIG SET appendfsync everysec"), kOk);
-  EXPECT_EQ(writer.take(), kOk);
+  EXPECT_EQ(writer.take(), "");
+  size_limit_.reset();
+  tick_files(seconds{3});
+  EXPECT_EQ(writer.await(), kOk);
 }
 
 TEST_F(Appending, SwitchingTheFileOffEndsTheRefusalOfWrites) {
   ASSERT_TRUE(start_appending());
   fill_disk();
-  ASSERT_EQ(say("SET a 1"), kOk);
+  connect().send("SET a 1");
+  await_trouble(true);
   EXPECT_EQ(say("CONFIG SET appendonly no\nSET b 2"), "+OK\r\n+OK\r\n");
   EXPECT_EQ(info("aof_last_write_status"), "ok");
 }
@@ -177,9 +184,12 @@ TEST_F(Appending, SwitchingTheFileOffAnswersWritersThatWaitForIt) {
 TEST_F(Appending, ARewriteLeadsOutOfAnIncrementThatTakesNoMore) {
   ASSERT_TRUE(start_appending());
   fill_disk();
-  ASSERT_EQ(say("INCR n"), ":1\r\n");
+  Caller& writer = connect();
+  writer.send("INCR n");
+  await_trouble(true);
   ASSERT_EQ(say("BGREWRITEAOF"), "+Background append only file rewriting started\r\n");
   await_files();
+  EXPECT_EQ(writer.await(), ":1\r\n");
   EXPECT_EQ(say("INCR n"), ":2\r\n");
   ASSERT_TRUE(start_appending());
   EXPECT_EQ(say("GET n\nSTRLEN ballast"), "$1\r\n2\r\n:60000\r\n");

@@ -9,11 +9,11 @@ namespace {
 class LastSaving : public DrivenNode {
  protected:
   Result<void> start_saving() { return start({{"save", "3600 1"}}); }
-  // `b` is acknowledged, and neither the increment nor a new base has room for it.
-  void start_with_unwritten_write() {
-    ASSERT_TRUE(start({{"appendonly", "yes"}, {"rdbcompression", "no"}}));
+  // The client gets no reply.
+  void write_to_full_disk() {
     fill_disk();
-    ASSERT_EQ(say("SET b 2"), kOk);
+    connect().send("SET b 2");
+    run_until([&] { return !node_->append_only.write_error().empty(); });
   }
 };
 
@@ -96,21 +96,11 @@ TEST_F(LastSaving, AReplicaWithoutItsPrimaryMayHaveTheOnlyCopyAndDoesNot) {
   EXPECT_FALSE(shut_down());
 }
 
-TEST_F(LastSaving, AcknowledgedWritesThatNoFileTakesKeepItFromEndingUntilThereIsRoom) {
-  start_with_unwritten_write();
-  const std::string bytes = std::to_string(as_arrays("SET b 2").size());
-  EXPECT_TRUE(holds(say("SHUTDOWN"), "The append-only file cannot be written (File too large) and lacks " +
-                                         bytes + " bytes of acknowledged writes."));
-  size_limit_.reset();
+// tests/integration/persistence/full_disk_test.py covers acknowledged writes that the AOF lacks.
+TEST_F(LastSaving, AnUnacknowledgedWriteThatNoFileTakesDoesNotPreventTheExit) {
+  ASSERT_TRUE(start({{"appendonly", "yes"}, {"rdbcompression", "no"}}));
+  write_to_full_disk();
   ASSERT_TRUE(shut_down());
-  ASSERT_TRUE(start_appending());
-  EXPECT_EQ(values("b"), "2");
-}
-
-TEST_F(LastSaving, ForceEndsWithoutThemAndLeavesFilesThatLoad) {
-  start_with_unwritten_write();
-  ASSERT_TRUE(shut_down("FORCE"));
-  EXPECT_TRUE(has_logged("bytes of acknowledged writes. Exit anyway."));
   size_limit_.reset();
   ASSERT_TRUE(start_appending());
   EXPECT_EQ(say("STRLEN ballast\nEXISTS b"), ":60000\r\n:0\r\n");
@@ -118,8 +108,7 @@ TEST_F(LastSaving, ForceEndsWithoutThemAndLeavesFilesThatLoad) {
 
 TEST_F(LastSaving, WhatTheIncrementDoesNotTakeGoesIntoALastBase) {
   ASSERT_TRUE(start_appending());
-  fill_disk();
-  ASSERT_EQ(say("SET b 2"), kOk);
+  write_to_full_disk();
   ASSERT_TRUE(shut_down());
   size_limit_.reset();
   ASSERT_TRUE(start_appending());

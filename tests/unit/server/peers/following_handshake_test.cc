@@ -22,9 +22,10 @@ TEST_F(CallingAPrimary, EachStepWaitsForTheAnswerAndPsyncOffersTheOwnHistory) {
   Wire& link = be_called();
   EXPECT_TRUE(link.is_quiet());
   link.write("+PONG\r\n");
-  EXPECT_EQ(link.next(3),
-            "REPLCONF listening-port 7010 capa successor-check capa listener-key=" + key() +
-                "; REPLCONF capa eof capa psync2 capa skein capa modules=json,bloom; REPLCONF version 9.0.0");
+  EXPECT_EQ(
+      link.next(3),
+      "REPLCONF listening-port 7010 capa successor-check capa listener-key=" + key() +
+          " capa recovery; REPLCONF capa eof capa psync2 capa skein capa modules=json,bloom; REPLCONF version 9.0.0");
   link.write("+OK\r\n+OK\r\n");
   EXPECT_TRUE(link.is_quiet());
   link.write("+OK\r\n");
@@ -40,7 +41,7 @@ TEST_F(CallingAPrimary, CredentialsAndTheAnnouncedAddressComeFromTheSettings) {
   link.write("-NOAUTH Authentication required.\r\n");
   EXPECT_EQ(link.next(3),
             "AUTH copier secret; REPLCONF listening-port 7011 capa successor-check capa listener-key=" +
-                key() + "; REPLCONF ip-address replica.invalid");
+                key() + " capa recovery; REPLCONF ip-address replica.invalid");
 }
 
 TEST_F(CallingAPrimary, APasswordThatWasCorrectedIsUsedByTheNextCall) {
