@@ -19,7 +19,7 @@ from testbed import Cluster, Server, server_binary, wait_until  # noqa: E402
 from testbed.clusters import own_id, view  # noqa: E402
 from testbed.common_data import fill_server, read_all  # noqa: E402
 from testbed.migration import own_slots, start_migration, wait_finished  # noqa: E402
-from testbed.releases import PREVIOUS, file_of_release  # noqa: E402
+from testbed.releases import CHANGED_DEFAULTS, PREVIOUS, file_of_release  # noqa: E402
 from testbed.replication import OPTIONS, syncs, wait_same_data  # noqa: E402
 from testbed.resp import texts  # noqa: E402
 from testbed.shards import find_shards, have_node_quorum, healthy_roles  # noqa: E402
@@ -140,7 +140,8 @@ class Standalone(ReleaseTest):
                 self.assertEqual(0, server.terminate())
                 server.binary = binary
                 server.start()
-                self.assertEqual({}, dict(before.items() - directives().items()))
+                expected = before if binary == PREVIOUS else before | {name: new for name, (_, new) in CHANGED_DEFAULTS.items()}
+                self.assertEqual({}, dict(expected.items() - directives().items()))
                 self.assertEqual(rules, server.ask("ACL", "LIST"))
                 self.assertTrue(accepts(server, "app", "secret"))
 

@@ -18,7 +18,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 from testbed import Cluster, Server, free_port, server_binary, wait_until  # noqa: E402
 from testbed.groups import Group  # noqa: E402
 from testbed.metrics_port import get, samples  # noqa: E402
-from testbed.releases import PREVIOUS, file_of_release  # noqa: E402
+from testbed.releases import CHANGED_DEFAULTS, PREVIOUS, file_of_release  # noqa: E402
 from testbed.replication import wait_caught_up  # noqa: E402
 from testbed.resp import Connection, texts  # noqa: E402
 from testbed.sentinels import Sentinel, all_say  # noqa: E402
@@ -29,7 +29,7 @@ from testbed.tls import usual  # noqa: E402
 
 MODULES = {"builtin_modules": ["json", "bloom"]}
 # CHANGELOG.md has an upgrade step for each of these.
-REMOVED = {"kSyncLeaseUnsupported", "kContainerMemory", ("acl-filter-keys", "default", "no"), ("tls-verify-host", "default", "no")}
+REMOVED = {"kSyncLeaseUnsupported", "kContainerMemory", *((name, "default", old) for name, (old, _) in CHANGED_DEFAULTS.items())}
 Facts = Iterator[tuple[object, ...]]
 
 
