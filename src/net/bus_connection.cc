@@ -135,8 +135,8 @@ void BusLink::follow_settings(bool changes_derived_secret) {
   if (!up_ || failing_) return;
   const BusSettings& settings = bus_->settings_;
   const bool fits_tls = accepted_ ? settings.takes_plain || !is_plain() : is_called_right(is_plain());
-  // A peer rejects this node's new links as long as one that was signed with the old password is open, so all
-  // of those close together.
+  // A peer rejects this node's new links as long as one that was signed with the old password is open. A
+  // password change therefore closes all signed links at once.
   const bool has_old_signature = changes_derived_secret && guard_.is_proven();
   if (!fits_tls || has_old_signature || (secrets().empty() && guard_.is_engaged())) {
     bus_->trouble_later(key_, peer(), BusTrouble::kOldWay);

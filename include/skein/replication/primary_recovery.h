@@ -19,7 +19,7 @@
 
 namespace skein {
 
-// What a running primary records on disk for its next start.
+// A running primary saves this record, so that after a crash it knows how many replicas to wait for.
 struct ReplicaNote {
   ReplicationId id{};        // The replication ID under which the primary accepts writes.
   std::size_t replicas = 0;  // How many replicas that can offer their data have synced under that ID.

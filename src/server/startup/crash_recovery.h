@@ -1,5 +1,6 @@
 // Lets a standalone primary that has crashed copy the dataset of a replica before it serves. PrimaryRecovery
-// decides. The replica sends the data over its own authenticated link, so the primary connects to nobody.
+// chooses that replica, which sends the data over its own authenticated link. The primary opens no
+// connection.
 //
 // While the server runs, this class keeps the note up to date from which the next start learns whether to
 // wait.

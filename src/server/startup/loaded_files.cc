@@ -53,7 +53,7 @@ bool LoadedFiles::needs_records() const {
   return !parts_.settings.save.empty() || parts_.settings.appendonly || parts_.role.is_in_cluster() || rdb_;
 }
 
-// Those releases rewrite the state at each start, with at most four fields.
+// Skein 0.4.0 and earlier rewrite the state record at each start, with at most four fields.
 bool LoadedFiles::has_older_release_run() const {
   const std::string state = read_save_record(state_path());
   return !state.empty() && std::ranges::count(state, ' ') < 4;

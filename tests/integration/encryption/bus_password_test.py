@@ -49,6 +49,15 @@ def change_password(server, password):
     server.password = server.options["requirepass"] = password
 
 
+def upgrade_each_node(cluster):
+    for server in cluster.servers:
+        server.terminate()
+        server.binary = server_binary()
+        server.start()
+        wait_joined(*cluster.servers)
+        cluster.wait_agreed()
+
+
 class BusCase(unittest.TestCase):
     def node(self, binary=None, **options):
         return self.enterContext(Server(binary, **({"cluster_enabled": "yes", "cluster_node_timeout": 3000} | ALONE | options)))
@@ -237,12 +246,7 @@ class Operations(BusCase):
     @unittest.skipUnless(PREVIOUS, "SKEIN_PREVIOUS is not set")
     def test_from_the_previous_release_in_a_cluster(self):
         cluster = self.create([PREVIOUS] * 3, replicas=0)
-        for server in cluster.servers:
-            server.terminate()
-            server.binary = server_binary()
-            server.start()
-            wait_joined(*cluster.servers)
-            cluster.wait_agreed()
+        upgrade_each_node(cluster)
         wait_signed(cluster.servers)
         old = cluster.launch(PREVIOUS).wait_ready()
         cluster.servers[0].ask("CLUSTER", "MEET", old.host, old.port)
@@ -367,12 +371,7 @@ class TlsOnlyNodes(BusCase):
     def test_from_the_previous_release_with_tls(self):
         cluster = self.enterContext(TlsCluster([PREVIOUS] * 3, **{"tls-cluster": None}))
         cluster.create(0)
-        for server in cluster.servers:
-            server.terminate()
-            server.binary = server_binary()
-            server.start()
-            wait_joined(*cluster.servers)
-            cluster.wait_agreed()
+        upgrade_each_node(cluster)
         self.wait_encrypted(cluster.servers)
 
 

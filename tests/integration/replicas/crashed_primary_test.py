@@ -275,11 +275,15 @@ class DoesNotRecover(Pair):
             primary.wait()
         self.assert_restarts_with(10, primary, replica)
 
-    def test_with_a_placed_file(self):
+    def pair_with_backup(self):
         primary, replica = self.pair(**SAVES)
         self.write(primary, "saved", replica)
         primary.ask("SAVE")
         shutil.copy(primary.folder / "dump.rdb", primary.folder / "backup")
+        return primary, replica
+
+    def test_with_a_placed_file(self):
+        primary, replica = self.pair_with_backup()
         self.write(primary, "discarded", replica)
         primary.ask("SAVE")
         primary.kill()
@@ -287,10 +291,7 @@ class DoesNotRecover(Pair):
         self.assert_restarts_with(10, primary, replica)
 
     def test_with_a_copy_of_the_last_snapshot_until_the_next_crash(self):
-        primary, replica = self.pair(**SAVES)
-        self.write(primary, "saved", replica)
-        primary.ask("SAVE")
-        shutil.copy(primary.folder / "dump.rdb", primary.folder / "backup")
+        primary, replica = self.pair_with_backup()
         primary.ask("FLUSHDB")
         wait_caught_up(primary, replica)
         primary.kill()
