@@ -20,7 +20,7 @@ from testbed.groups import Group  # noqa: E402
 from testbed.metrics_port import get, open_metrics_port, samples  # noqa: E402
 from testbed.packages import debian_packages  # noqa: E402
 from testbed.servers import REPOSITORY  # noqa: E402
-from testbed.sync import request, wait_info  # noqa: E402
+from testbed.sync import OK, request, wait_info  # noqa: E402
 
 RULES = REPOSITORY / "conf" / "prometheus-alerts.yml"
 INHIBITION = REPOSITORY / "conf" / "alertmanager-inhibit.yml"
@@ -212,6 +212,7 @@ class Grafana(DaemonTest):
         self.assertEqual([], query(port, expressions["Failovers"]))
         replica.ask("CLUSTER", "FAILOVER")
         wait_info(replica, role="master")
+        self.check_keys_and_network(port, replica, targets[replica], {(title, target["refId"]): fill_in(target["expr"]) for title, target in queries})
         replica.ask("CONFIG", "SET", "min-replicas-to-write", 5)  # This causes a finding.
         for title, target in queries:
             rows = wait_until(lambda: [row for row in query(port, fill_in(target["expr"])) if row["value"][1] != "NaN"], 30, f"data in {title!r}")
@@ -222,6 +223,23 @@ class Grafana(DaemonTest):
         self.assertEqual(["0"], values_of(port, expressions["Nodes down"]))
         replica.kill()
         wait_until(lambda: values_of(port, expressions["Nodes down"]) == ["1"], 30, "the killed node to be counted")
+
+    def check_keys_and_network(self, port, primary, instance, expressions):
+        def values(title, name="A"):
+            """Uses the counters in place of their rates, which are estimates."""
+            return {row["metric"]["instance"]: float(row["value"][1])
+                    for row in query(port, re.sub(r"rate\((.*?)\[1m\]\)", r"\1", expressions[title, name]))}
+
+        self.assertEqual({}, values("Hit rate"))
+        key = wait_until(lambda: next((key for key in "abc" if request(primary, "SET", key, 1) == OK), None), 30, "a key of this shard")
+        primary.ask("SET", key, "x" * 10_000_000, "EX", 10_000)
+        primary.ask("SET", f"{{{key}}}lasting", 1)
+        primary.ask("MGET", *[f"{{{key}}}lasting"] * 3, f"{{{key}}}missing")
+        wait_until(lambda: values("Hit rate") == {instance: 0.75}, 30, "the hit rate")
+        wait_until(lambda: [sum(values("Keys on primaries", name).values()) for name in "AB"] == [2, 1], 30, "each key to be counted once")
+        copies = 2 if primary.info()["cluster_enabled"] == "1" else 3
+        wait_until(lambda: [round(value / 1e7) for value in values("Network traffic").values() if value > 5e6] == [1] * copies, 30,
+                   "each node of the shard to count the value once")
 
     def test_each_query_returns_data_for_a_group(self):
         group = self.enterContext(Group(password="secret", appendonly="yes", maxmemory="1gb"))
