@@ -102,7 +102,7 @@ skein_embed_files(${CMAKE_SOURCE_DIR}/src/server/monitoring/dashboard)
 # Offline tools. The manifest reader is a separate layer so that its fuzzer does not need the server.
 skein_layer(tools/manifest SEES base cluster/topology LIBS nlohmann_json::nlohmann_json)
 skein_layer(tools SEES base doctor resp config keyspace persist append_only replication cluster/topology cluster/node command/table acl command dispatch scripting
-                              commands net disk server/append_only server tools/manifest
+                              commands tls net disk server/append_only server tools/manifest
             FOLDERS backup check copy resize)
 skein_layer(main SEES base config server/process server tools)
 

@@ -51,8 +51,11 @@ Result<ServerAddress> parse_seed(std::string_view text) {
 }
 
 std::string without_credentials(std::string_view address) {
+  // A URL has no bus port, but its query may have a password.
+  const bool is_url = address.contains("://");
+  if (is_url && address.contains('?')) return std::string(address.substr(0, address.find("://"))) + "://...";
   std::size_t at = address.rfind('@');
-  if (at != std::string_view::npos && parse_uint64(address.substr(at + 1)))
+  if (!is_url && at != std::string_view::npos && parse_uint64(address.substr(at + 1)))
     at = address.substr(0, at).rfind('@');
   return at == std::string_view::npos ? std::string(address) : "..." + std::string(address.substr(at));
 }

@@ -1,3 +1,4 @@
+#include <skein/base/server_address.h>
 #include <skein/base/text.h>
 #include <skein/config/command_line.h>
 #include <skein/config/directives.h>
@@ -38,6 +39,20 @@ void add_stall_timeout(CLI::App& app, CommandLine& out, const char* description)
                      return out.stall_seconds > 0 && out.stall_seconds <= kLongestStall;
                    });
 }
+
+void add_connection_options(CLI::App& app, CommandLine& out) {
+  add_value_option(app, "--cacert", "<file>", "Trust these CAs for rediss://, not the system's (repeatable)",
+                   "the path of a file", [&out](const std::string& value) {
+                     // Loading the configuration changes the working directory.
+                     std::error_code failed;
+                     out.verify.ca_files.push_back(std::filesystem::absolute(value, failed));
+                     return !value.empty() && !failed && !value.contains("://");
+                   });
+  add_switch(app, "--insecure", out.verify.is_insecure, "Do not verify certificates for rediss://");
+}
+
+constexpr const char* kAddressForms =
+    "An address is [user@]host:port, or redis[s]://[user[:password]@]host[:port][/database].";
 
 void add_backup_options(CLI::App& app, CommandLine& out) {
   add_switch(app, "--allow-incomplete", out.allow_incomplete,
@@ -108,18 +123,18 @@ constexpr ToolSpec kToolSpecs[] = {
     {CommandLine::Task::kCheckConfig, "--check-config", "",
      "Validate the configuration file and directives that follow, and exit",
      "a space before the file's name"},
-    {CommandLine::Task::kCheckTakeover, "--check-takeover", "<[user@]host:port>",
+    {CommandLine::Task::kCheckTakeover, "--check-takeover", "<address>",
      "Check a Redis or Valkey server, and optionally its config file, for compatibility",
      "a host:port argument"},
-    {CommandLine::Task::kBackup, "--backup", "<[user@]host:port> <directory>",
+    {CommandLine::Task::kBackup, "--backup", "<address> <directory>",
      "Write an RDB file for each shard of a cluster, and a manifest", kNeedsBackupPath, add_backup_options},
-    {CommandLine::Task::kRestore, "--restore", "<[user@]host:port> <path>",
+    {CommandLine::Task::kRestore, "--restore", "<address> <path>",
      "Load a backup, an RDB file or an AOF into an empty cluster with any number of shards", kNeedsBackupPath,
      add_restore_options},
-    {CommandLine::Task::kCopy, "--copy", "<[user@]source:port> <[user@]target:port>",
+    {CommandLine::Task::kCopy, "--copy", "<source> <target>",
      "Copy a running server, group or cluster into an empty one; SIGUSR1 cuts over",
      "the host:port of any node of the source, and then that of the target", add_copy_options},
-    {CommandLine::Task::kResize, "--resize", "<[user@]host:port,...> <shards>",
+    {CommandLine::Task::kResize, "--resize", "<address,...> <shards>",
      "Make these nodes a balanced cluster with this many shards",
      "a comma-separated list of all nodes that stay, and then the number of shards", add_resize_options},
 };
@@ -224,6 +239,12 @@ Options, as the first argument only:
     tool.add_options(options, unused);
     text += fmt::format("\nOptions of {}:\n{}", tool.name, describe_options(options));
   }
+  CommandLine unused;
+  CLI::App connection;
+  connection.set_help_flag();
+  add_connection_options(connection, unused);
+  connection.footer(kAddressForms);
+  text += "\nOptions of all tools that connect:\n" + describe_options(connection);
   return text + fmt::format(R"(
 Examples:
   {0}
@@ -278,6 +299,10 @@ Result<std::vector<std::string>> parse_tool(const ToolSpec& tool, std::span<cons
     app.footer(
         "The password is in REDISCLI_AUTH. The file and directives can also supply it, and TLS settings.");
   if (tool.add_options != nullptr) tool.add_options(app, out);
+  if (!tool.operands.empty()) {
+    add_connection_options(app, out);
+    app.footer(fmt::format("{}\n  {}", kAddressForms, app.get_footer()));
+  }
   // After a directive, "--help" is its value. There is no -h, because CLI11 would find it in "-hunter2".
   const auto is_value = [&](const std::string& before, const std::string& word) {
     return word == "--help" && is_option(before) && app.get_option_no_throw(before) == nullptr;
@@ -310,6 +335,13 @@ Result<std::vector<std::string>> parse_tool(const ToolSpec& tool, std::span<cons
   } else if (count == 2) {
     out.backup_path = rest[1];
   }
+  // Without this check, a user who expects TLS would send the password in plaintext.
+  const auto uses_tls = [](std::string_view address) {
+    return equals_ignore_case(take_until(':', address), "rediss") && address.starts_with("//");
+  };
+  if ((out.verify.is_insecure || !out.verify.ca_files.empty()) && !uses_tls(out.checked_server) &&
+      !uses_tls(out.copy.source))
+    return Error("--cacert and --insecure need an address that starts with rediss://");
   return std::vector<std::string>(rest.begin() + count, rest.end());
 }
 
@@ -351,6 +383,7 @@ Result<CommandLine> parse_command_line(std::span<const std::string> words) {
 
 std::optional<std::string> title_without_secrets(std::span<const std::string> words) {
   std::string title;
+  bool has_credentials = false;
   for (const std::string& word : words) {
     const std::string option = word.substr(0, word.find_first_of("= \t"));
     const Directive* const row = is_option(option) ? find_directive(option.substr(2)) : nullptr;
@@ -359,9 +392,13 @@ std::optional<std::string> title_without_secrets(std::span<const std::string> wo
         (row->is(kSensitive) || row->name == "user" || row->name == "sentinel" ||
          row->name == "rename-command"))
       return title + option + " ...";
-    title += word + " ";
+    const std::string shown = word.contains("://") ? without_credentials(word) : word;
+    has_credentials = has_credentials || shown != word;
+    title += shown + " ";
   }
-  return std::nullopt;
+  if (!has_credentials) return std::nullopt;
+  title.pop_back();
+  return title;
 }
 
 }  // namespace skein

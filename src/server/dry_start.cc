@@ -18,6 +18,7 @@
 #include <skein/server/config_files.h>
 #include <skein/server/process/system_checks.h>
 #include <skein/server/sentinel/config_lines.h>
+#include <skein/tls/context.h>
 
 #include "ports/certificates.h"
 #include "ports/listen_settings.h"
@@ -127,7 +128,8 @@ Result<void> dry_start(const LoadedConfig& loaded, const CommandLine& command_li
       return writable.error().within("logfile " + settings.logfile);
   }
   if (settings.uses_tls()) {
-    if (auto certificates = read_certificates(settings); !certificates) return certificates.error();
+    const Certificates::Loaded found = Certificates::read_files(tls_options(settings), {});
+    if (found.context == nullptr) return Error(found.error);
   }
   auto checked = check_client_listeners(settings);
   if (checked && settings.is_on_bus()) checked = check_cluster_start(settings);
@@ -138,10 +140,9 @@ Result<void> dry_start(const LoadedConfig& loaded, const CommandLine& command_li
   return checked ? check_aof_directory(settings) : checked;
 }
 
-Result<std::shared_ptr<const TlsContext>> read_certificates(const Settings& settings) {
-  Certificates::Loaded found = Certificates::read_files(tls_options(settings), {});
-  if (found.context == nullptr) return Error(found.error);
-  return std::move(found.context);
+Result<std::shared_ptr<const TlsContext>> read_client_certificates(const Settings& settings,
+                                                                   const TlsTrust& trust) {
+  return TlsContext::make_client(tls_options(settings), trust);
 }
 
 }  // namespace skein

@@ -1,6 +1,7 @@
 #include <skein/tls/context.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <set>
 #include <sstream>
@@ -167,6 +168,46 @@ Result<CertificateInfo> set_identity(SSL_CTX* context, const TlsFile& certificat
   return pem::certificate_info(own, certificate_file);
 }
 
+// Adds the CAs in SSL_CERT_FILE and SSL_CERT_DIR, or else those of the system.
+void add_system_cas(X509_STORE* store) {
+  // The portable server has Debian's OpenSSL, whose default paths do not exist on other distributions.
+  constexpr const char* kBundles[] = {"/etc/ssl/certs/ca-certificates.crt",
+                                      "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem",
+                                      "/etc/ssl/cert.pem"};
+  X509_STORE_set_default_paths(store);
+  std::error_code unknown;
+  if (std::getenv(X509_get_default_cert_file_env()) == nullptr &&
+      std::getenv(X509_get_default_cert_dir_env()) == nullptr &&
+      !std::filesystem::exists(X509_get_default_cert_file(), unknown)) {
+    for (const char* const bundle : kBundles) {
+      if (X509_STORE_load_file(store, bundle) == 1) break;
+    }
+  }
+  ERR_clear_error();
+}
+
+Result<void> add_ca_file(X509_STORE* store, std::string_view option, const std::string& path) {
+  const auto file = TlsFile::read(option, path);
+  if (!file) return file.error();
+  if (auto added = add_cas(store, *file, ""); !added) return added.error();
+  return {};
+}
+
+// Installs the configured client certificate, if there is one.
+Result<CertificateInfo> set_optional_identity(SSL_CTX* context, const TlsOptions& options) {
+  const bool has_own = !options.client.certificate_file.empty() || !options.client.key_file.empty();
+  const TlsOptions::Identity& identity = has_own ? options.client : options.server;
+  const std::string prefix = has_own ? "tls-client" : "tls";
+  if (identity.certificate_file.empty() != identity.key_file.empty())
+    return Error(fmt::format("{0}-cert-file and {0}-key-file must be set together", prefix));
+  if (identity.certificate_file.empty()) return CertificateInfo{};
+  const auto certificate = TlsFile::read(prefix + "-cert-file", identity.certificate_file);
+  if (!certificate) return certificate.error();
+  const auto key = TlsFile::read(prefix + "-key-file", identity.key_file);
+  if (!key) return key.error();
+  return set_identity(context, *certificate, *key, identity.key_password);
+}
+
 Result<void> check_named(const TlsOptions& options) {
   if (options.server.certificate_file.empty()) return Error("No tls-cert-file configured!");
   if (options.server.key_file.empty()) return Error("No tls-key-file configured!");
@@ -218,6 +259,53 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::make(const TlsOptions& opt
   made->server_certificate_ = std::move(*server);
   made->client_certificate_ = std::move(*client);
   return std::shared_ptr<const TlsContext>(std::move(made));
+}
+
+Result<std::shared_ptr<const TlsContext>> TlsContext::make_client(const TlsOptions& options,
+                                                                  const TlsTrust& trust) {
+  std::shared_ptr<TlsContext> made(new TlsContext);
+  made->connecting_.reset(SSL_CTX_new(TLS_client_method()));
+  SSL_CTX* const connecting = made->connecting_.get();
+  if (connecting == nullptr) return Error(pem::take_error());
+  if (auto set = set_rules(connecting, options); !set) return set.error();
+
+  X509_STORE* const store = SSL_CTX_get_cert_store(connecting);
+  auto added = add_ca_directories(store, options.ca_directory);
+  if (added) added = add_ca_file(store, "tls-ca-cert-file", options.ca_file);
+  for (const std::string& path : trust.ca_files) {
+    if (added) added = add_ca_file(store, "--cacert", path);
+  }
+  if (!added) return added.error();
+  const bool uses_system = options.ca_file.empty() && options.ca_directory.empty() && trust.ca_files.empty();
+  if (uses_system && !trust.is_insecure) add_system_cas(store);
+
+  made->verifies_server_ = !trust.is_insecure;
+  // The system's CAs issue certificates to anybody, so `tls-verify-host auto` checks IP addresses too.
+  made->verifies_address_ =
+      trust.verifies_host || options.verifies_host || (uses_system && options.verifies_name_with_public_cas);
+  made->verifies_name_ = made->verifies_address_ || (options.verifies_name_with_public_cas &&
+                                                     trusts_public_cas(store, options.ca_directory));
+
+  auto client = set_optional_identity(connecting, options);
+  if (!client) return client.error();
+  made->client_certificate_ = std::move(*client);
+  return std::shared_ptr<const TlsContext>(std::move(made));
+}
+
+std::shared_ptr<const TlsContext> TlsContext::for_server(std::vector<std::string> hosts) const {
+  std::shared_ptr<TlsContext> made(new TlsContext);
+  SSL_CTX_up_ref(connecting_.get());
+  made->connecting_.reset(connecting_.get());
+  // Neither a certificate nor SNI has the final dot of a fully qualified name.
+  for (std::string& host : hosts) {
+    if (host.ends_with('.')) host.pop_back();
+    if (!host.empty() && !std::ranges::contains(made->server_hosts_, host))
+      made->server_hosts_.push_back(std::move(host));
+  }
+  made->verifies_server_ = verifies_server_;
+  made->verifies_name_ = verifies_name_;
+  made->verifies_address_ = verifies_address_;
+  return made;
 }
 
 }  // namespace skein

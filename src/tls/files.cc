@@ -39,6 +39,12 @@ Result<void> read_into(TlsFile& file, std::string_view directive, const std::str
 
 }  // namespace
 
+Result<TlsFile> TlsFile::read(std::string_view option, const std::string& path) {
+  TlsFile file;
+  if (auto filled = read_into(file, option, path); !filled) return filled.error();
+  return file;
+}
+
 Result<TlsFiles> TlsFiles::read(const TlsOptions& options) {
   TlsFiles files;
   for (const Result<void>& result :

@@ -1,9 +1,11 @@
 #include <skein/tls/session.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
@@ -71,6 +73,12 @@ void drop_handshake(SSL& ssl) {
   ERR_clear_error();
 }
 
+bool certificate_names(X509* certificate, const std::string& host) {
+  if (is_ip_address(host)) return X509_check_ip_asc(certificate, host.c_str(), 0) == 1;
+  // OpenSSL would take a leading dot to mean any subdomain.
+  return !host.starts_with('.') && X509_check_host(certificate, host.data(), host.size(), 0, nullptr) == 1;
+}
+
 }  // namespace
 
 bool is_tls_error(const std::error_code& error) { return error.category() == error_of(0).category(); }
@@ -128,6 +136,25 @@ struct TlsSession::Callbacks {
       *refusal += "; use a name that the certificate has, or set tls-verify-host no";
     return 0;
   }
+
+  // Like note_verdict, but the server's certificate must also have one of the hosts in the connection's
+  // application data. OpenSSL's own check cannot accept either a name or an IP address.
+  static int verify_hosts(int is_good, X509_STORE_CTX* check) {
+    if (is_good == 0 || X509_STORE_CTX_get_error_depth(check) != 0) return note_verdict(is_good, check);
+    const auto* ssl =
+        static_cast<SSL*>(X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
+    const auto& hosts = *static_cast<const std::vector<std::string>*>(SSL_get_app_data(ssl));
+    X509* const certificate = X509_STORE_CTX_get0_cert(check);
+    if (std::ranges::any_of(hosts,
+                            [&](const std::string& host) { return certificate_names(certificate, host); }))
+      return 1;
+    X509_STORE_CTX_set_error(check, X509_V_ERR_HOSTNAME_MISMATCH);
+    if (std::string* const refusal = session_of(SSL_get_rbio(ssl)).refusal_)
+      *refusal =
+          fmt::format("certificate verify failed: hostname mismatch (the certificate of '{}' is not for {})",
+                      pem::name_text(X509_get_subject_name(certificate)), fmt::join(hosts, " or "));
+    return 0;
+  }
 };
 
 std::unique_ptr<TlsSession> TlsSession::make(ssl_ctx_st* context) {
@@ -159,11 +186,23 @@ std::unique_ptr<TlsSession> TlsSession::connect(const TlsContext& context, const
   auto session = make(context.connecting_.get());
   if (session == nullptr) return nullptr;
   SSL* const ssl = session->ssl_;
-  SSL_set_verify(ssl, SSL_VERIFY_PEER, Callbacks::note_verdict);
-  if (!is_ip_address(host)) SSL_set_tlsext_host_name(ssl, host.c_str());
   const bool is_name = !host.empty() && !is_ip_address(host);
   const bool verifies = is_name ? context.verifies_name_ : context.verifies_address_;
-  if (verifies && (host.empty() || SSL_set1_host(ssl, host.c_str()) != 1)) return nullptr;
+  const std::vector<std::string>& hosts = context.server_hosts_;
+  if (const auto name = std::ranges::find_if_not(hosts, is_ip_address); name != hosts.end()) {
+    SSL_set_tlsext_host_name(ssl, name->c_str());
+  } else if (!is_ip_address(host)) {
+    SSL_set_tlsext_host_name(ssl, host.c_str());
+  }
+  if (!context.verifies_server_) {
+    SSL_set_verify(ssl, SSL_VERIFY_NONE, nullptr);
+  } else if (verifies && !hosts.empty()) {
+    if (SSL_set_app_data(ssl, const_cast<std::vector<std::string>*>(&hosts)) != 1) return nullptr;
+    SSL_set_verify(ssl, SSL_VERIFY_PEER, Callbacks::verify_hosts);
+  } else {
+    SSL_set_verify(ssl, SSL_VERIFY_PEER, Callbacks::note_verdict);
+    if (verifies && (host.empty() || SSL_set1_host(ssl, host.c_str()) != 1)) return nullptr;
+  }
   SSL_set_connect_state(ssl);
   return session;
 }

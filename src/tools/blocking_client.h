@@ -2,19 +2,23 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include <asio/io_context.hpp>
 
-#include <skein/base/server_address.h>
+#include <skein/base/server_url.h>
 #include <skein/net/resp_client.h>
 #include <skein/net/tls.h>
+
+#include "routes.h"
 
 namespace skein {
 
 struct LoadedConfig;
+struct VerifyOptions;
 
 // The server named on the command line, and how to log in there and at the other nodes of its cluster.
 struct Login {
@@ -28,12 +32,22 @@ struct Login {
   std::string_view unset_variable{};  // The environment variable that would override the settings' password.
   bool may_be_plain_port =
       false;  // TLS is used on the default `port`, which the configuration does not name.
+  ServerUrl::Scheme scheme = ServerUrl::Scheme::kNone;
+  std::optional<int> database{};  // The database in the URL.
+  // The host on the command line, which any node's certificate may name. It stays when `address` is changed.
+  std::string named_host{};
+  std::string alias{};  // The Route::alias of `address`.
+  std::shared_ptr<RouteFinder> routes = std::make_shared<RouteFinder>();
 };
 
-// Parses [user@]host:port. The password comes from the environment variable or the settings. TLS is used for
-// `tls-port`, and with `tls-replication yes` for every port except a `port` that the configuration names.
-[[nodiscard]] Result<Login> parse_login(const std::string& named, const LoadedConfig& loaded,
-                                        const char* password_variable = "REDISCLI_AUTH");
+// Only the source of a copy has its own password variable, and may name a database other than 0.
+enum class LoginKind : std::uint8_t { kServer, kCopySource };
+
+// Parses [user@]host:port or a URL. The password comes from the URL, the environment or the settings, in that
+// order. Without a URL's scheme, TLS is used for `tls-port`, and with `tls-replication yes` for every port
+// except a `port` that the configuration names.
+[[nodiscard]] Result<Login> parse_login(std::string_view named, const LoadedConfig& loaded,
+                                        const VerifyOptions& verify, LoginKind kind = LoginKind::kServer);
 
 [[nodiscard]] inline bool mentions(const Error& error, std::string_view text) {
   return error.message().find(text) != std::string::npos;
@@ -51,7 +65,8 @@ class BlockingClient {
   // `timeout` limits each wait for the server.
   explicit BlockingClient(seconds timeout = seconds{10}) : timeout_(timeout) {}
 
-  Result<void> connect(const Login& login, const ServerAddress& address);
+  // `alias` is that of the Route.
+  Result<void> connect(const Login& login, const ServerAddress& address, const std::string& alias = {});
   Result<std::vector<Reply>> ask(const std::vector<Words>& requests);
   // Sends one command, and turns an error reply into an error.
   Result<Reply> call(const Words& request);
@@ -76,6 +91,7 @@ class BlockingClient {
 
   seconds timeout_;
   bool has_replied_ = false;
+  std::string_view silence_advice_;  // It is added if the connection fails before the first reply.
   asio::io_context loop_;
   RespClient client_{loop_.get_executor()};
   std::vector<char> buffer_ = std::vector<char>(kReadSize);

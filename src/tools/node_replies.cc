@@ -1,5 +1,6 @@
 #include "node_replies.h"
 
+#include <skein/base/host_text.h>
 #include <skein/base/text.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
@@ -14,6 +15,9 @@ Result<std::vector<NodesLine>> parse_cluster_nodes(std::string_view text) {
     std::string_view endpoints = take_until(' ', line);
     const std::string_view address = take_until('@', endpoints);
     const std::uint64_t bus_port = parse_uint64(take_until(',', endpoints)).value_or(0);
+    if (const std::string_view hostname = take_until(',', endpoints);
+        is_host_text(hostname) && !hostname.contains('='))
+      node.shard.hostname = hostname;
     const std::size_t colon = address.rfind(':');
     const auto port =
         colon == std::string_view::npos ? std::nullopt : parse_uint64(address.substr(colon + 1));

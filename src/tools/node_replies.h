@@ -13,6 +13,7 @@ struct NodesLine {
   LiveShard shard;
   std::string flags;
   std::string primary;  // The ID of a replica's primary, or "-".
+  bool is_group_replica = false;
 };
 
 [[nodiscard]] Result<std::vector<NodesLine>> parse_cluster_nodes(std::string_view text);

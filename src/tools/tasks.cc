@@ -58,7 +58,7 @@ std::vector<std::string> warnings_of(const CheckedConfig& checked) {
 }
 
 Result<TakeoverReport> ask_server(const CommandLine& command_line, const LoadedConfig& loaded) {
-  const auto target = parse_login(command_line.checked_server, loaded);
+  const auto target = parse_login(command_line.checked_server, loaded, command_line.verify);
   if (!target) return target.error();
   BlockingClient server;
   if (auto connected = server.connect(*target, target->address); !connected) return connected.error();
@@ -86,15 +86,24 @@ std::string describe_configured_survival(const Settings& settings) {
 }
 
 // The target's settings and password must never be used for the source.
-Result<Login> read_source_login(const CopyOptions& options) {
+Result<Login> read_source_login(const CopyOptions& options, const VerifyOptions& verify) {
   DiskConfigFiles files;
   const std::string here = files.directory();
   CommandLine command_line;
   command_line.config_file = options.source_config;
   const auto loaded = load_config(command_line, std::nullopt, files);
-  auto login = loaded ? parse_login(options.source, *loaded, "SKEIN_SOURCE_PASSWORD") : loaded.error();
+  auto login = loaded ? parse_login(options.source, *loaded, verify, LoginKind::kCopySource) : loaded.error();
   if (auto returned = files.enter_directory(here); !returned) return returned.error().within(here);
   return login;
+}
+
+// Returns the options of a copy whose source may name a database in its URL.
+Result<CopyOptions> select_url_database(CopyOptions options, const Login& source) {
+  if (!source.database) return options;
+  if (options.source_db && options.source_db != source.database)
+    return Error("the source's URL and --source-db name different databases");
+  options.source_db = source.database;
+  return options;
 }
 
 }  // namespace
@@ -117,13 +126,16 @@ int run_takeover_check(const CommandLine& command_line, const std::optional<std:
   CheckedConfig checked = check_on_disk(command_line, standard_input, here);
   Result<TakeoverReport> found =
       Error("the configuration cannot be loaded, and it may require TLS for the password");
-  if (checked.loaded || std::getenv("REDISCLI_AUTH") == nullptr)
+  const auto url = parse_server_url(command_line.checked_server);
+  const bool is_url = command_line.checked_server.contains("://");
+  if (checked.loaded || is_url || std::getenv("REDISCLI_AUTH") == nullptr)
     found = ask_server(command_line, checked.loaded ? *checked.loaded : LoadedConfig());
   if (!found) {
     for (const std::string& fault : checked.faults) fmt::print(stderr, "{}\n", fault);
     const bool wants_password = found.error().message().find("NOAUTH") != std::string::npos;
-    fmt::print(stderr, "{} cannot be checked: {}{}\n", without_credentials(command_line.checked_server),
-               found.error().message(),
+    std::string name = without_credentials(command_line.checked_server);
+    if (is_url) name = url ? url->address.text() : "The server";
+    fmt::print(stderr, "{} cannot be checked: {}{}\n", name, found.error().message(),
                wants_password
                    ? ". Pass its configuration file, or set REDISCLI_AUTH and give the user as user@host:port"
                    : "");
@@ -155,7 +167,7 @@ int run_backup_task(const CommandLine& command_line, const std::optional<std::st
     DiskConfigFiles files;
     const auto loaded = load_config(command_line, standard_input, files);
     if (!loaded) return loaded.error();
-    const auto login = parse_login(command_line.checked_server, *loaded);
+    const auto login = parse_login(command_line.checked_server, *loaded, command_line.verify);
     if (!login) return login.error();
     if (is_backup) return back_up(*login, path, completeness);
     const auto slots =
@@ -186,15 +198,17 @@ int run_copy_task(const CommandLine& command_line, const std::optional<std::stri
   prepare_streams();
   Completeness completeness(command_line.allow_incomplete);
   const auto outcome = [&]() -> Result<void> {
-    const auto source = read_source_login(command_line.copy);
+    const auto source = read_source_login(command_line.copy, command_line.verify);
     if (!source) return source.error().within("the source");
     DiskConfigFiles files;
     const auto loaded = load_config(command_line, standard_input, files);
     if (!loaded)
       return loaded.error().within("an option is unknown, or the target's configuration is invalid");
-    const auto target = parse_login(command_line.checked_server, *loaded);
+    const auto target = parse_login(command_line.checked_server, *loaded, command_line.verify);
     if (!target) return target.error().within("the target");
-    return copy_live(*source, *target, command_line.copy, seconds(command_line.stall_seconds), completeness);
+    const auto options = select_url_database(command_line.copy, *source);
+    if (!options) return options.error();
+    return copy_live(*source, *target, *options, seconds(command_line.stall_seconds), completeness);
   }();
   if (outcome && completeness.is_complete()) return 0;
   if (outcome) {

@@ -10,6 +10,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 namespace skein {
 
@@ -24,6 +25,12 @@ struct CopyOptions {
   bool resumes = false;            // --resume
   std::optional<int> source_db;
   std::optional<std::uint64_t> keys_per_second;
+};
+
+// How a tool verifies the servers behind its rediss:// addresses.
+struct VerifyOptions {
+  std::vector<std::string> ca_files;  // --cacert, as absolute paths
+  bool is_insecure = false;           // --insecure
 };
 
 struct CommandLine {
@@ -64,13 +71,14 @@ struct CommandLine {
   std::size_t stall_seconds = 300;  // Also for --copy.
 
   CopyOptions copy;
+  VerifyOptions verify;
 };
 
 // `words[0]` is the program as it was started. Checks a tool's operands and options, but not the directives.
 [[nodiscard]] Result<CommandLine> parse_command_line(std::span<const std::string> words);
 
-// Returns the arguments for the process list, up to the first directive that can contain a password. Returns
-// nothing if there is no such directive.
+// Returns the arguments for the process list, up to the first directive that can contain a password, and
+// without the credentials of URLs. Returns nothing if there is nothing to hide.
 [[nodiscard]] std::optional<std::string> title_without_secrets(std::span<const std::string> words);
 
 }  // namespace skein

@@ -16,6 +16,7 @@ struct CommandLine;
 struct CommandSpec;
 struct LoadedConfig;
 struct Settings;
+struct TlsTrust;
 
 // Returns the commands that a process with this command line supports: a Sentinel's or a server's.
 [[nodiscard]] std::span<const CommandSpec* const> commands_of(const CommandLine& command_line);
@@ -36,8 +37,10 @@ struct Settings;
 // Fails if `appendonly` is on and its directory neither exists nor can be created.
 [[nodiscard]] Result<void> check_aof_directory(const Settings& settings);
 
-// Loads the configured TLS files. The caller must first change the working directory to the configured `dir`.
-[[nodiscard]] Result<std::shared_ptr<const TlsContext>> read_certificates(const Settings& settings);
+// Loads the TLS files with which a tool connects. The caller must first change the working directory to the
+// configured `dir`.
+[[nodiscard]] Result<std::shared_ptr<const TlsContext>> read_client_certificates(const Settings& settings,
+                                                                                 const TlsTrust& trust);
 
 // Returns the warnings about settings that do not suit this machine's addresses or memory.
 [[nodiscard]] std::vector<std::string> machine_warnings(const Settings& settings);

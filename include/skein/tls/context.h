@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include <skein/base/result.h>
 #include <skein/base/time.h>
@@ -32,6 +33,13 @@ class TlsContext {
   // certificates' validity dates.
   [[nodiscard]] static Result<std::shared_ptr<const TlsContext>> make(const TlsOptions& options,
                                                                       const TlsFiles& files);
+  // Reads the files for a context that can only make outgoing connections, and so needs no certificate of its
+  // own. If no CA is given, it trusts the system's CAs.
+  [[nodiscard]] static Result<std::shared_ptr<const TlsContext>> make_client(const TlsOptions& options,
+                                                                             const TlsTrust& trust);
+  // Returns a context for outgoing connections to one server, whose certificate may have any of these host
+  // names or IP addresses. The first host name among them is sent as SNI.
+  [[nodiscard]] std::shared_ptr<const TlsContext> for_server(std::vector<std::string> hosts) const;
 
   [[nodiscard]] const CertificateInfo& server_certificate() const { return server_certificate_; }
   [[nodiscard]] const CertificateInfo& client_certificate() const { return client_certificate_; }
@@ -49,6 +57,8 @@ class TlsContext {
 
   std::unique_ptr<ssl_ctx_st, Free> accepting_;
   std::unique_ptr<ssl_ctx_st, Free> connecting_;
+  std::vector<std::string> server_hosts_;
+  bool verifies_server_ = true;
   bool verifies_name_ = false;
   bool verifies_address_ = false;
   CertificateInfo server_certificate_;

@@ -12,6 +12,9 @@
 namespace skein {
 
 struct TlsFile {
+  // Reads the file that an option or directive names. An empty path gives an unconfigured file.
+  [[nodiscard]] static Result<TlsFile> read(std::string_view option, const std::string& path);
+
   std::string name;  // The directive and path, for error messages. Empty if the file is not configured.
   std::string content;
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include <skein/base/time.h>
 
@@ -29,6 +30,13 @@ struct TlsOptions {
   bool caches_sessions = true;
   int session_cache_size = 0;  // The maximum number of cached TLS sessions, or 0 for no limit.
   seconds session_timeout{300};
+};
+
+// How a tool verifies servers, beyond its TlsOptions.
+struct TlsTrust {
+  std::vector<std::string> ca_files{};  // These CAs are trusted together with the configured ones.
+  bool verifies_host = false;           // It overrides `tls-verify-host`.
+  bool is_insecure = false;             // Every certificate is accepted.
 };
 
 }  // namespace skein

@@ -42,7 +42,7 @@ inline constexpr char kAlertByte = 0x15;
 class TlsSession {
  public:
   // These functions create the server side and the client side of a connection. They return null if OpenSSL
-  // cannot set it up.
+  // cannot set it up. `context` must outlive the handshake.
   [[nodiscard]] static std::unique_ptr<TlsSession> accept(const TlsContext& context, ClientAuth client_auth);
   [[nodiscard]] static std::unique_ptr<TlsSession> connect(const TlsContext& context,
                                                            const std::string& host);

@@ -117,9 +117,10 @@ void write_group(const InfoSource& from, InfoText& to) {
                                     : node.is_suspected() ? "suspected"
                                                           : "up";
     to.field(fmt::format("group_node{}", count++),
-             fmt::format("id={},ip={},port={},tls_port={},role={},health={}", node.id.view(), node.address.ip,
-                         node.address.port_of(PortKind::kPlain), node.address.port_of(PortKind::kTls),
-                         serving_role_name(role), health));
+             fmt::format("id={},ip={},port={},tls_port={},role={},health={}{}{}", node.id.view(),
+                         node.address.ip, node.address.port_of(PortKind::kPlain),
+                         node.address.port_of(PortKind::kTls), serving_role_name(role), health,
+                         node.hostname.empty() ? "" : ",hostname=", node.hostname));
   });
 }
 

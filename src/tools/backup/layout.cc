@@ -43,7 +43,9 @@ Result<std::vector<NodesLine>> parse_group_nodes(std::string_view info, bool use
     NodesLine& node = lines.emplace_back();
     node.shard.node_id = find_property(line, "id");
     node.shard.address = {std::string(find_property(line, "ip")), static_cast<std::uint16_t>(*port)};
+    node.shard.hostname = find_property(line, "hostname");
     node.flags = find_property(line, "health");
+    node.is_group_replica = find_property(line, "role") == "replica";
     if (find_property(line, "role") != "primary") continue;
     node.shard.slots = backup::every_slot();
     has_primary = true;
@@ -58,10 +60,25 @@ std::size_t count_replicas(const std::vector<NodesLine>& lines, const LiveShard&
   }));
 }
 
-Result<ShardConnection> connect_at(const Login& login, const ServerAddress& address,
-                                   const LiveShard& expected, seconds timeout) {
+std::vector<AnnouncedNode> list_replicas(const std::vector<NodesLine>& lines, const LiveShard& shard) {
+  std::vector<AnnouncedNode> replicas;
+  for (const NodesLine& line : lines) {
+    if (is_myself(line) || line.flags.contains("fail") || line.flags == "down") continue;
+    if (!line.is_group_replica && line.primary != shard.node_id) continue;
+    // The tools cannot tell two replicas of a shard apart, so they do not use a name that may lead to either.
+    const auto sharers = std::ranges::count_if(lines, [&](const NodesLine& other) {
+      return other.shard.hostname == line.shard.hostname &&
+             other.shard.address.port == line.shard.address.port;
+    });
+    replicas.push_back({line.shard.address, sharers == 1 ? line.shard.hostname : ""});
+  }
+  return replicas;
+}
+
+Result<ShardConnection> connect_at(const Login& login, const Route& route, const LiveShard& expected,
+                                   seconds timeout) {
   auto client = std::make_unique<BlockingClient>(timeout);
-  const auto lines = connect_and_list_nodes(*client, login, address);
+  const auto lines = connect_and_list_nodes(*client, login, route.address, route.alias);
   if (!lines) return lines.error();
   const auto own = std::ranges::find_if(*lines, is_myself);
   if (own == lines->end() || own->shard.node_id != expected.node_id)
@@ -71,6 +88,7 @@ Result<ShardConnection> connect_at(const Login& login, const ServerAddress& addr
   LiveShard shard = own->shard;
   shard.address = expected.address;
   shard.is_named = expected.is_named;
+  shard.announced_replicas = list_replicas(*lines, shard);
   shard.replicas = count_replicas(*lines, shard);
   return ShardConnection{std::move(client), std::move(shard)};
 }
@@ -87,8 +105,9 @@ Result<void> check_not_migrating(const ShardConnection& primary) {
 }  // namespace
 
 Result<std::vector<NodesLine>> connect_and_list_nodes(BlockingClient& client, const Login& login,
-                                                      const ServerAddress& address) {
-  if (auto connected = client.connect(login, address); !connected) return connected.error();
+                                                      const ServerAddress& address,
+                                                      const std::string& alias) {
+  if (auto connected = client.connect(login, address, alias); !connected) return connected.error();
   const auto reply = client.call({"CLUSTER", "NODES"});
   if (reply) return parse_cluster_nodes(reply->text);
   if (is_unavailable_command(reply.error()) && answers_as_sentinel(client))
@@ -127,14 +146,25 @@ std::string name_of(const LiveShard& shard) {
 }
 
 // If this primary has answered at the address on the command line, that address is tried first, because it
-// may be a tunnel and the only route to the node. The announced address is the fallback, because a service
+// may be a tunnel and the only route to the node. The announced addresses are the fallback, because a service
 // name or load balancer can lead to a different node on each connection.
-Result<ShardConnection> connect_to_primary(const Login& login, const LiveShard& shard, seconds timeout) {
-  if (shard.is_named &&
-      (login.address.host != shard.address.host || login.address.port != shard.address.port)) {
-    if (auto primary = connect_at(login, login.address, shard, timeout)) return primary;
+Routes routes_to_primary(const Login& login, const LiveShard& shard) {
+  Routes routes = routes_to({shard.address, shard.hostname});
+  if (!shard.is_named) return routes;
+  const auto named = std::ranges::find_if(routes, [&](const Route& route) {
+    return is_same_endpoint(route.address, login.address);
+  });
+  if (named == routes.end()) {
+    routes.insert(routes.begin(), {login.address});
+  } else {
+    std::rotate(routes.begin(), named, named + 1);
   }
-  return connect_at(login, shard.address, shard, timeout);
+  return routes;
+}
+
+Result<ShardConnection> connect_to_primary(const Login& login, const LiveShard& shard, seconds timeout) {
+  return login.routes->try_each(routes_to_primary(login, shard),
+                                [&](const Route& route) { return connect_at(login, route, shard, timeout); });
 }
 
 Result<std::vector<LiveShard>> read_layout(const Login& login, Completeness* completeness) {

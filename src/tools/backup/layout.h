@@ -19,7 +19,9 @@ struct LiveShard {
   SlotBitmap slots{};
   std::size_t replicas = 0;  // The number of replicas that are not marked as failing.
   bool has_open_slots = false;
-  bool is_named = false;  // This primary has answered at the address on the command line.
+  bool is_named = false;   // This primary has answered at the address on the command line.
+  std::string hostname{};  // The host name that the primary announces, if any.
+  std::vector<AnnouncedNode> announced_replicas{};  // They are not marked as failing.
 };
 
 struct ShardConnection {
@@ -33,7 +35,11 @@ struct NodesLine;
 // node that has all slots and no ID.
 [[nodiscard]] Result<std::vector<NodesLine>> connect_and_list_nodes(BlockingClient& client,
                                                                     const Login& login,
-                                                                    const ServerAddress& address);
+                                                                    const ServerAddress& address,
+                                                                    const std::string& alias = {});
+
+// Returns the addresses at which the shard's primary may answer.
+[[nodiscard]] Routes routes_to_primary(const Login& login, const LiveShard& shard);
 
 // Connects to the shard's primary, and verifies its node ID on that connection.
 [[nodiscard]] Result<ShardConnection> connect_to_primary(const Login& login, const LiveShard& shard,

@@ -100,15 +100,22 @@ class NodeSave {
 };
 
 // Opens a connection for each command, so that a large cluster needs few descriptors.
-Result<Reply> call_replica(const Login& login, const ServerAddress& address, std::string_view replication_id,
+Result<Reply> call_replica(const Login& login, const Routes& routes, std::string_view replication_id,
                            const BlockingClient::Words& command) {
-  BlockingClient client;
-  if (auto connected = client.connect(login, address); !connected) return connected.error();
-  const auto info = client.call({"INFO", "replication"});
-  if (!info) return info.error();
-  if (value_in_info(info->text, "master_replid") != replication_id)
-    return Error("it has not synced, or another server answers at that address");
-  return client.call(command);
+  const auto replica =
+      login.routes->try_each(routes, [&](const Route& route) -> Result<std::unique_ptr<BlockingClient>> {
+        auto client = std::make_unique<BlockingClient>();
+        if (auto connected = client->connect(login, route.address, route.alias); !connected)
+          return connected.error();
+        const auto info = client->call({"INFO", "replication"});
+        if (!info) return info.error();
+        // A host name that several nodes share may lead to the primary, which has the same replication ID.
+        if (value_in_info(info->text, "master_replid") != replication_id ||
+            value_in_info(info->text, "role") == "master")
+          return Error("it has not synced, or another server answers at that address");
+        return client;
+      });
+  return replica ? (*replica)->call(command) : replica.error();
 }
 
 Result<void> add_saves(const Login& login, ShardWriter& shard, std::list<NodeSave>& saves) {
@@ -117,11 +124,12 @@ Result<void> add_saves(const Login& login, ShardWriter& shard, std::list<NodeSav
   const auto info = shard.link().call({"INFO", "replication"});
   if (!info) return info.error();
   const std::string id = value_in_info(info->text, "master_replid");
-  for (const ServerAddress& address : parse_replicas(info->text)) {
-    const std::string name = name_of(LiveShard{.address = address});
+  for (const Routes& routes :
+       routes_to_replicas(parse_replicas(info->text), shard.link().shard().announced_replicas)) {
+    const std::string name = name_of(LiveShard{.address = routes.back().address});
     saves.emplace_back(name, nullptr,
-                       [&login, address, name, id](const BlockingClient::Words& command) -> Result<Reply> {
-                         auto reply = call_replica(login, address, id, command);
+                       [&login, routes, name, id](const BlockingClient::Words& command) -> Result<Reply> {
+                         auto reply = call_replica(login, routes, id, command);
                          if (!reply) return reply.error().within(name);
                          return reply;
                        });

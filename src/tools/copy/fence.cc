@@ -52,9 +52,10 @@ BlockingClient::Words Fence::Setting::command(std::string_view value) const {
   return {"CONFIG", "SET", directive, value};
 }
 
-Result<void> Fence::prepare(const ServerAddress& address, const NodeStatus& primary, bool is_primary) {
+Result<void> Fence::prepare(const Route& route, const NodeStatus& primary, bool is_primary) {
+  const auto& [address, alias] = route;
   auto client = std::make_unique<BlockingClient>();
-  if (auto connected = client->connect(context_.source.login(), address); !connected) return connected;
+  if (auto connected = client->connect(context_.source.login(), address, alias); !connected) return connected;
   const auto info = client->call({"INFO", "server", "replication"});
   if (!info) return info.error();
   const std::string run_id = value_in_info(info->text, "run_id");
@@ -75,7 +76,7 @@ Result<void> Fence::prepare(const ServerAddress& address, const NodeStatus& prim
     context_.console.warn_once(
         fmt::format("{} is already fenced, and stays so until you lower its {}", name, kReplicas));
   Node& node = nodes_[name] =
-      Node{address, std::move(client), is_primary, true, is_fenced, {}, run_id, *rule};
+      Node{address, std::move(client), is_primary, true, is_fenced, {}, run_id, *rule, alias};
   node.settings.push_back({kReplicas, rule->replicas, kImpossibleReplicas});
   // The server ignores min-replicas-to-write while min-replicas-max-lag is 0.
   if (rule->max_lag == "0") node.settings.push_back({kMaxLag, rule->max_lag, kDefaultMaxLag});
@@ -87,17 +88,19 @@ Result<void> Fence::prepare(Source& source) {
   for (auto& node : nodes_) node.second.is_current = false;
   for (const SourceNode& primary : source.nodes()) {
     const LiveShard& shard = primary.shard();
-    // The address on the command line may be the only route to a node, or lead to any node.
-    Result<void> prepared = Error("");
-    if (shard.is_named) prepared = prepare(context_.source.login().address, primary.status(), true);
-    if (!prepared) prepared = prepare(shard.address, primary.status(), true);
+    const Login& login = context_.source.login();
+    auto prepared = login.routes->try_each(routes_to_primary(login, shard), [&](const Route& route) {
+      return prepare(route, primary.status(), true);
+    });
     if (!prepared) return prepared.error().within(primary.name());
-    for (const ServerAddress& address : primary.status().replicas) {
-      prepared = prepare(address, primary.status(), false);
+    for (const Routes& routes : routes_to_replicas(primary.status().replicas, shard.announced_replicas)) {
+      prepared = login.routes->try_each(routes, [&](const Route& route) {
+        return prepare(route, primary.status(), false);
+      });
       if (!prepared)
         context_.console.warn_once(
             fmt::format("the replica {} cannot be fenced, and would accept writes after a failover: {}",
-                        name_of({.address = address}), prepared.error().message()));
+                        name_of({.address = routes.back().address}), prepared.error().message()));
     }
   }
   return {};
@@ -119,7 +122,7 @@ Result<Reply> Fence::run(Node& node, const BlockingClient::Words& command) const
   auto reply = node.client->has_failed() ? Error("") : node.client->call(command);
   if (!reply && node.client->has_failed()) {
     node.client = std::make_unique<BlockingClient>();
-    const auto connected = node.client->connect(context_.source.login(), node.address);
+    const auto connected = node.client->connect(context_.source.login(), node.address, node.alias);
     reply = connected ? node.client->call(command) : connected.error();
   }
   return reply;

@@ -20,12 +20,13 @@ Result<void> Locator::list_members() {
     owned.insert(format_slot_ranges(line.shard.slots));
     if (line.shard.node_id.empty()) continue;
     node_ids_.insert(line.shard.node_id);
-    const ServerAddress address{line.shard.address.host, line.shard.address.port};
-    if (!address.host.empty() && address.port != 0 &&
-        std::ranges::none_of(addresses_, [&](const ServerAddress& known) {
-          return known.host == address.host && known.port == address.port;
-        }))
-      addresses_.push_back(address);
+    for (const Route& route : routes_to({line.shard.address, line.shard.hostname})) {
+      if (!route.address.host.empty() && route.address.port != 0 &&
+          std::ranges::none_of(addresses_, [&](const Route& known) {
+            return is_same_endpoint(known.address, route.address);
+          }))
+        addresses_.push_back(route);
+    }
   }
   std::string slots;
   for (const std::string& ranges : owned) slots += ranges + ' ';
@@ -53,7 +54,8 @@ std::optional<ServerAddress> Locator::find_successor(const NodeStatus& primary) 
 Result<std::vector<LiveShard>> Locator::find_shards() {
   Result<void> first_failure;
   for (std::size_t tried = 0; tried < addresses_.size(); ++tried) {
-    login_.address = addresses_.front();
+    login_.address = addresses_.front().address;
+    login_.alias = addresses_.front().alias;
     const auto listed = list_members();
     auto shards = listed ? read_layout(login_) : listed.error().within(name_of({.address = login_.address}));
     if (shards) return shards;

@@ -62,7 +62,7 @@ class Resizer {
 
   Result<void> add_targets(std::string_view list, bool stays) {
     while (!list.empty()) {
-      const auto address = parse_server_address(take_until(',', list));
+      const auto address = parse_target(take_until(',', list));
       if (!address) return address.error();
       if (!targets_.emplace(address->text(), Target{*address, stays}).second)
         return Error(address->text() + " is listed twice");
@@ -93,6 +93,19 @@ class Resizer {
   }
 
  private:
+  // All nodes are reached in the same way as the first.
+  Result<ServerAddress> parse_target(std::string_view text) const {
+    const auto url = parse_server_url(text);
+    if (!url) return url.error();
+    const bool uses_tls = url->scheme == ServerUrl::Scheme::kRediss;
+    if ((url->scheme != ServerUrl::Scheme::kNone &&
+         (uses_tls ? login_.scheme != url->scheme : login_.tls != nullptr)) ||
+        (!url->user.empty() && url->user != login_.user) ||
+        (!url->password.empty() && url->password != login_.password) || url->database.value_or(0) != 0)
+      return Error("the scheme, user, password and database of a node differ from those of the first");
+    return url->address;
+  }
+
   bool print_once(const std::string& line) {
     if (!printed_.insert(line).second) return false;
     fmt::print("{}\n", line);
@@ -233,8 +246,17 @@ class Resizer {
 namespace skein {
 
 Result<void> resize_cluster(const CommandLine& command_line, const LoadedConfig& loaded) {
+  // The pieces of a password that has been split at a comma must not appear in messages as addresses.
+  for (std::string_view list :
+       {std::string_view(command_line.checked_server), std::string_view(command_line.removed_nodes)}) {
+    for (const bool has_url = list.contains("://"); has_url && !list.empty();) {
+      const std::string_view address = take_until(',', list);
+      if (!address.contains("://") && without_credentials(address) != address)
+        return Error("only a URL can repeat the user. In a password, write a comma as %2C");
+    }
+  }
   std::string_view others = command_line.checked_server;
-  const auto login = parse_login(std::string(take_until(',', others)), loaded);
+  const auto login = parse_login(take_until(',', others), loaded, command_line.verify);
   if (!login) return login.error();
   resize::Resizer resizer(*login, command_line.shards);
   if (auto added = resizer.add_targets(fmt::format("{},{}", login->address.text(), others), true); !added)
