@@ -70,7 +70,7 @@ Components::Components(LoadedConfig loaded, ProcessInfo process_info, ProcessEve
                         replication, append_only, memory_limit, tuning, certificates},
                        {std::move(loaded.as_read), loaded.renamed_commands, loaded.files, loaded.lines},
                        [this](const SettingsChange& change) { on_settings_applied(change); }),
-      restart_check({config.settings(), log, process, role, replication, settings_effects}, loaded) {
+      restart_check({loop, config.settings(), log, process, role, replication, settings_effects}, loaded) {
   const auto bind_all = [this](auto&... adapter) { (adapter->bind(*this), ...); };
   bind_all(node_turn, snapshot_owner, replication_owner, memory_owner, cluster_owner, actions, resharding);
   gatekeeper.set(GateCause::kInCluster, config->cluster_enabled);

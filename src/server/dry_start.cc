@@ -123,6 +123,12 @@ Result<void> dry_start(const LoadedConfig& loaded, const CommandLine& command_li
   const Settings& settings = loaded.config.settings();
   if (auto entered = DiskConfigFiles().enter_directory(settings.dir); !entered)
     return entered.error().within(settings.dir);
+  return dry_start_here(loaded, command_line, start_directory);
+}
+
+Result<void> dry_start_here(const LoadedConfig& loaded, const CommandLine& command_line,
+                            const std::string& start_directory) {
+  const Settings& settings = loaded.config.settings();
   if (!settings.logfile.empty()) {
     if (auto writable = check_writable(settings.logfile); !writable)
       return writable.error().within("logfile " + settings.logfile);

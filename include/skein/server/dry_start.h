@@ -30,6 +30,9 @@ struct TlsTrust;
 // accepts ports that are in use. It changes the working directory to the configured `dir`.
 [[nodiscard]] Result<void> dry_start(const LoadedConfig& loaded, const CommandLine& command_line,
                                      const std::string& start_directory);
+// Like dry_start, but the configured `dir` must already be the working directory. Any thread may call it.
+[[nodiscard]] Result<void> dry_start_here(const LoadedConfig& loaded, const CommandLine& command_line,
+                                          const std::string& start_directory);
 
 // `is_in_group` is false for a server with a group-name that runs as a standalone server.
 [[nodiscard]] Safeguards safeguards_of(const Settings& settings, bool is_in_group);

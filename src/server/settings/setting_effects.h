@@ -67,6 +67,7 @@ class SettingEffects final : public ConfigActions {
   void reload_secrets();
   // Loads the configuration as the next start would.
   [[nodiscard]] Result<LoadedConfig> load_files() const;
+  [[nodiscard]] static Result<LoadedConfig> load_files(const ProcessInfo& process);  // For any thread.
   [[nodiscard]] bool has_failed_reload() const { return has_failed_reload_; }
 
  private:

@@ -29,9 +29,11 @@ Result<ReloadReport> SettingEffects::reload_config(bool may_set_protected, Sessi
   return report;
 }
 
-Result<LoadedConfig> SettingEffects::load_files() const {
-  ConfigFilesFrom files(parts_.process.start_directory);
-  auto loaded = load_config(parts_.process.command_line, parts_.process.standard_input, files);
+Result<LoadedConfig> SettingEffects::load_files() const { return load_files(parts_.process); }
+
+Result<LoadedConfig> SettingEffects::load_files(const ProcessInfo& process) {
+  ConfigFilesFrom files(process.start_directory);
+  auto loaded = load_config(process.command_line, process.standard_input, files);
   if (loaded) loaded->config.found_directory(files.directory());
   return loaded;
 }
