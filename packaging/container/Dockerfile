@@ -12,7 +12,7 @@ RUN DESTDIR=/image cmake --install build/hardened --strip && rm -r /image/usr/lo
 FROM debian:12-slim
 # The same ids as in the image of Redis, whose volumes are used as they are.
 RUN groupadd --system --gid 999 skein && useradd --system --uid 999 --gid skein --home-dir /data skein
-RUN apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends redis-tools && \
+RUN apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends ca-certificates redis-tools && \
     rm -rf /var/lib/apt/lists/*
 COPY --from=build /image/usr/local/bin /usr/local/bin
 COPY packaging/container/docker-entrypoint.sh packaging/container/skein-healthcheck /usr/local/bin/
