@@ -24,8 +24,10 @@ std::string_view kind_name(Instance::Kind kind) {
 }  // namespace
 
 std::string local_time(UnixMillis moment) {
-  return fmt::format("{:%a %b %e %H:%M:%S %Y}",
-                     fmt::localtime(static_cast<std::time_t>(moment.value / 1000)));
+  const auto since_epoch = static_cast<std::time_t>(moment.value / 1000);
+  std::tm local{};
+  ::localtime_r(&since_epoch, &local);
+  return fmt::format("{:%a %b %e %H:%M:%S %Y}", local);
 }
 
 std::string State::describe(const Instance& instance) const {

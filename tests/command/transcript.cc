@@ -4,6 +4,8 @@
 #include <set>
 #include <vector>
 
+#include <fmt/ranges.h>
+
 #include <skein/base/text.h>
 #include <skein/config/settings.h>
 

@@ -1,6 +1,8 @@
 // Calls on data, a line each, with small thresholds so that few elements see every encoding. A second node is
 // sent what replicas are, and in the end both hold the same; each value can be dumped and taken back as well.
 // And calls as a primary says them, with the words that clients do not have.
+#include <fmt/ranges.h>
+
 #include <skein/base/text.h>
 #include <skein/command/table/spec.h>
 #include <skein/dispatch/stream_calls.h>

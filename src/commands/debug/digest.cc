@@ -1,6 +1,7 @@
 #include "digest.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <openssl/sha.h>
 
 #include <skein/modules/module_types.h>

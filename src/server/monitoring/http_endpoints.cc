@@ -7,6 +7,7 @@
 #include <map>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <skein/base/clock.h>
 #include <skein/base/host_text.h>

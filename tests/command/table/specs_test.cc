@@ -3,6 +3,8 @@
 #include <map>
 #include <set>
 
+#include <fmt/ranges.h>
+
 #include <skein/base/random.h>
 #include <skein/base/text.h>
 #include <skein/command/table/key_finder.h>

@@ -2,6 +2,7 @@
 #include <skein/append_only/base_writer.h>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

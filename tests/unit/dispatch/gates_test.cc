@@ -1,5 +1,7 @@
 // The gates: what is refused, with which words, in which order; what is queued, paused and
 // counted. On commands made for the purpose.
+#include <fmt/ranges.h>
+
 #include <skein/command/table/spec.h>
 #include <skein/dispatch/dispatcher.h>
 #include <skein/keyspace/strings.h>

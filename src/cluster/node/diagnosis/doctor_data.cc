@@ -4,6 +4,8 @@
 
 #include "doctor_parts.h"
 
+#include <fmt/ranges.h>
+
 #include <skein/cluster/gossip/health.h>
 
 namespace skein::doctor {

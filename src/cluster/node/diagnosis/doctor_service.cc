@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <map>
 
+#include <fmt/ranges.h>
+
 #include <skein/cluster/forming/survey.h>
 #include <skein/cluster/gossip/health.h>
 #include <skein/cluster/node/rules/recovery.h>
