@@ -91,6 +91,7 @@ integration_test(encryption/certificate_users_test 60)
 integration_test(encryption/hostile_tls_test 180 DEEP SERIAL)
 integration_test(encryption/tls_nodes_test 300 EXTRA_TOOLS)
 integration_test(encryption/tls_test 180 QUICK)
+integration_test(encryption/tool_addresses_test 180)
 
 integration_test(failover/best_candidate_test 120)
 integration_test(failover/failback_test 120)

@@ -14,9 +14,11 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from testbed import Connection, Server, free_port, server_binary, wait_until  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.groups import Group  # noqa: E402
+from testbed.mounts import after, needs_mounts  # noqa: E402
 from testbed.resp import texts  # noqa: E402
 from testbed.sync import request, wait_finding  # noqa: E402
 from testbed.tls import usual  # noqa: E402
+from testbed.waiting import patience  # noqa: E402
 
 
 class SharedFile(unittest.TestCase):
@@ -86,6 +88,26 @@ class SharedFile(unittest.TestCase):
         server = self.start(f"include {self.folder}/more/*.conf\n").start()
         (self.folder / "more/new.conf").write_text("hz ten\n")
         self.assertIn("new.conf:1", wait_finding(server, "kWouldNotStart")["text"])
+
+    @needs_mounts
+    def test_a_check_that_waits_for_dns_delays_neither_clients_nor_the_shutdown(self):
+        name_server = self.enterContext(socket.socket(type=socket.SOCK_DGRAM))
+        name_server.bind(("127.0.63.53", 53))
+        name_server.settimeout(patience(10))
+        files = {"hosts": "127.0.0.1 node.test\n", "nsswitch.conf": "hosts: files dns\n",
+                 "resolv.conf": "nameserver 127.0.63.53\noptions timeout:30 attempts:5\n"}
+        for name, text in files.items():
+            (self.folder / name).write_text(text)
+        server = self.start("hz 10\n")
+        server.prefix = after(" && ".join(f"mount --bind {self.folder / name} /etc/{name}" for name in files))
+        server.options["bind"] = "node.test"
+        server.start()
+        (self.folder / "hosts").write_text("")
+        self.shared.write_text("hz 100\n")
+        self.assertIn(b"node", name_server.recv(512))
+        with server.connect(timeout=3) as client:
+            self.assertEqual(b"+PONG\r\n", client.request("PING"))
+        self.assertEqual(0, server.terminate(timeout=3))
 
     def test_a_reload_names_the_line_that_overrides_an_edit(self):
         server = self.start("timeout 100\n").start()
