@@ -71,17 +71,36 @@ void add_restore_options(CLI::App& app, CommandLine& out) {
 }
 
 void add_copy_options(CLI::App& app, CommandLine& out) {
+  add_switch(app, "--dry-run", out.copy.is_dry_run,
+             "Print the plan, and exit with 1 if anything blocks the copy");
   add_switch(app, "--fence", out.copy.fences, "Make the source refuse writes at the cutover");
-  add_switch(app, "--cutover", out.copy.cuts_over_at_once, "Cut over after the scan, without SIGUSR1");
+  app.add_flag_callback(
+         "--fence-all", [&out] { out.copy.fences = out.copy.fences_all = true; },
+         "Fence the source although some keys stay behind")
+      ->disable_flag_override();
+  add_switch(app, "--cutover", out.copy.cuts_over_at_once, "Cut over after the scan, without a request");
   add_switch(app, "--resume", out.copy.resumes, "Continue an interrupted copy");
   add_switch(app, "--allow-incomplete", out.allow_incomplete,
              "Continue if keys lose details, and then exit with 2");
-  add_value_option(app, "--source-db", "<number>", "Copy only this database, into database 0",
-                   "the number of a database", [&out](const std::string& value) {
-                     const std::uint64_t number = parse_uint64(value).value_or(UINT64_MAX);
-                     out.copy.source_db = static_cast<int>(number);
-                     return number <= INT32_MAX;
+  add_value_option(app, "--source-db", "<number,...>", "Copy only these databases, into database 0",
+                   "the number of a database, or a list such as 0,2,5", [&out](const std::string& value) {
+                     for (std::string_view rest = value; !rest.empty();) {
+                       const std::uint64_t number = parse_uint64(take_until(',', rest)).value_or(UINT64_MAX);
+                       if (number > INT32_MAX) return false;
+                       out.copy.source_dbs.insert(static_cast<int>(number));
+                     }
+                     return !value.empty() && !value.ends_with(',');
                    });
+  const auto add_globs = [&](const char* name, const char* description, std::set<std::string>& globs) {
+    // Without this check, a forgotten glob would swallow the next option.
+    add_value_option(app, name, "<glob>", description, "a glob, such as 'user:*'",
+                     [&globs](const std::string& value) {
+                       globs.insert(value);
+                       return !value.empty() && !value.starts_with("--");
+                     });
+  };
+  add_globs("--match", "Copy only the keys that match a glob (repeatable)", out.copy.matches);
+  add_globs("--exclude", "Leave the keys that match a glob behind (repeatable)", out.copy.excludes);
   add_value_option(app, "--source-config", "<file>",
                    "Read the source's password and TLS settings from this file", "the path of a file",
                    [&out](const std::string& value) {
@@ -94,7 +113,8 @@ void add_copy_options(CLI::App& app, CommandLine& out) {
                      out.copy.keys_per_second = std::min(parse_uint64(value).value_or(0), kMostKeysPerSecond);
                      return *out.copy.keys_per_second > 0;
                    });
-  add_stall_timeout(app, out, "Fail if a node is unreachable for this long (default: 300)");
+  add_stall_timeout(app, out,
+                    "Fail if a node is unreachable, or --cutover waits, for this long (default: 300)");
   app.footer("The source's password is in SKEIN_SOURCE_PASSWORD, and the target's in REDISCLI_AUTH.");
 }
 
@@ -132,7 +152,7 @@ constexpr ToolSpec kToolSpecs[] = {
      "Load a backup, an RDB file or an AOF into an empty cluster with any number of shards", kNeedsBackupPath,
      add_restore_options},
     {CommandLine::Task::kCopy, "--copy", "<source> <target>",
-     "Copy a running server, group or cluster into an empty one; SIGUSR1 cuts over",
+     "Copy a running server, group or cluster into an empty one; type cutover or send SIGUSR1 to cut over",
      "the host:port of any node of the source, and then that of the target", add_copy_options},
     {CommandLine::Task::kResize, "--resize", "<address,...> <shards>",
      "Make these nodes a balanced cluster with this many shards",

@@ -100,9 +100,9 @@ Result<Login> read_source_login(const CopyOptions& options, const VerifyOptions&
 // Returns the options of a copy whose source may name a database in its URL.
 Result<CopyOptions> select_url_database(CopyOptions options, const Login& source) {
   if (!source.database) return options;
-  if (options.source_db && options.source_db != source.database)
+  if (!options.source_dbs.empty() && options.source_dbs != std::set{*source.database})
     return Error("the source's URL and --source-db name different databases");
-  options.source_db = source.database;
+  options.source_dbs = {*source.database};
   return options;
 }
 
@@ -215,7 +215,8 @@ int run_copy_task(const CommandLine& command_line, const std::optional<std::stri
     fmt::print(stderr, "The copy has finished, but some keys have lost details. See the warnings above\n");
     return 2;
   }
-  fmt::print(stderr, "The copy failed: {}\n", outcome.error().message());
+  fmt::print(stderr, "The copy {}: {}\n", command_line.copy.is_dry_run ? "would fail" : "failed",
+             outcome.error().message());
   if (mentions(outcome.error(), "NOAUTH"))
     fmt::print(stderr,
                "Put the source's password in SKEIN_SOURCE_PASSWORD, and the target's in REDISCLI_AUTH\n");

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -20,10 +21,14 @@ inline constexpr std::string_view kPasswordDirectives[] = {"requirepass", "maste
 struct CopyOptions {
   std::string source;
   std::string source_config;       // --source-config
-  bool fences = false;             // --fence
+  bool fences = false;             // --fence or --fence-all
+  bool fences_all = false;         // --fence-all
+  bool is_dry_run = false;         // --dry-run
   bool cuts_over_at_once = false;  // --cutover
   bool resumes = false;            // --resume
-  std::optional<int> source_db;
+  std::set<int> source_dbs;        // --source-db; all databases if it is empty
+  std::set<std::string> matches;   // --match
+  std::set<std::string> excludes;  // --exclude
   std::optional<std::uint64_t> keys_per_second;
 };
 

@@ -113,15 +113,17 @@ Result<std::vector<NodesLine>> connect_and_list_nodes(BlockingClient& client, co
   if (is_unavailable_command(reply.error()) && answers_as_sentinel(client))
     return Error(
         "it is a Sentinel, which has no data. Name the primary, whose address SENTINEL GET-MASTER-ADDR-BY-NAME returns");
-  // Managed services remove the command from standalone servers.
-  if (!mentions(reply.error(), "cluster support disabled") && !mentions(reply.error(), "unknown command"))
-    return reply.error();
+  // Managed services refuse the command on standalone servers, each with an error of its own.
+  if (client.has_failed() || mentions(reply.error(), "LOADING")) return reply.error();
+  const bool is_standalone = mentions(reply.error(), "cluster support disabled");
   // A user without the permission for INFO can still back up the server that the command line names.
   if (const auto info = client.call({"INFO", "cluster"})) {
-    if (value_in_info(info->text, "cluster_enabled") == "1") return reply.error();
+    const std::string enabled = value_in_info(info->text, "cluster_enabled");
+    if (enabled == "1" || (enabled != "0" && !is_standalone && !mentions(reply.error(), "unknown command")))
+      return reply.error();
     if (auto group = parse_group_nodes(info->text, login.tls != nullptr); !group || !group->empty())
       return group;
-  } else if (mentions(reply.error(), "unknown command")) {
+  } else if (!is_standalone) {
     return reply.error();
   }
   return std::vector{NodesLine{{.address = address, .slots = backup::every_slot()}, "myself", ""}};

@@ -19,6 +19,12 @@ Error explain_lost_subscription(const Error& error) {
       "; if this repeats while the node is running, raise its client-output-buffer-limit for pubsub");
 }
 
+// A server that cannot save refuses PING, but still serves reads and announces changes.
+bool is_pong(const Reply& reply) {
+  return reply.kind == Reply::Kind::kError ? reply.text.starts_with("MISCONF")
+                                           : !reply.parts.empty() && reply.parts[0].is_text("pong");
+}
+
 }  // namespace
 
 ChangeFeed::~ChangeFeed() {
@@ -53,11 +59,18 @@ void ChangeFeed::insert(std::string key) {
 }
 
 Result<void> ChangeFeed::on_message(Reply& message) {
+  if (is_pong(message)) return {};
   if (message.kind == Reply::Kind::kError) return Error("PING failed with " + message.text);
   if (message.parts.size() != 3 || !message.parts[0].is_text("message")) return {};
   Reply& keys = message.parts[2];
   if (keys.kind == Reply::Kind::kNull) return Error("it has flushed a database");
-  for (Reply& key : keys.parts) insert(std::move(key.text));
+  for (Reply& key : keys.parts) {
+    if (selection_.has_key(key.text)) {
+      insert(std::move(key.text));
+    } else {
+      has_skipped_names_ = true;
+    }
+  }
   return {};
 }
 
@@ -69,7 +82,7 @@ Result<void> ChangeFeed::exchange_ping(Subscription& subscription) {
     if (!replies) return explain_lost_subscription(replies.error());
     const std::scoped_lock lock(mutex_);
     for (Reply& reply : *replies) {
-      has_pong = has_pong || (!reply.parts.empty() && reply.parts[0].is_text("pong"));
+      has_pong = has_pong || is_pong(reply);
       if (auto taken = on_message(reply); !taken) return taken;
     }
   }
@@ -114,6 +127,11 @@ Result<void> ChangeFeed::check() const {
 bool ChangeFeed::has_overflowed() const {
   const std::scoped_lock lock(mutex_);
   return has_overflowed_;
+}
+
+bool ChangeFeed::has_skipped_names() const {
+  const std::scoped_lock lock(mutex_);
+  return has_skipped_names_;
 }
 
 void ChangeFeed::add(std::string key) {

@@ -9,6 +9,7 @@
 #include <unordered_set>
 
 #include "backup/layout.h"
+#include "selection.h"
 
 namespace skein::copy {
 
@@ -16,7 +17,8 @@ class ChangeFeed {
  public:
   static constexpr std::size_t kMostBytes = std::size_t{256} << 20;
 
-  ChangeFeed() = default;
+  // Only selected names become pending.
+  explicit ChangeFeed(const Selection& selection) : selection_(selection) {}
   ~ChangeFeed();
   ChangeFeed(const ChangeFeed&) = delete;
   ChangeFeed& operator=(const ChangeFeed&) = delete;
@@ -26,6 +28,8 @@ class ChangeFeed {
   // Fails if a change may have been missed.
   [[nodiscard]] Result<void> check() const;
   [[nodiscard]] bool has_overflowed() const;
+  // Returns whether a key that is not selected has changed.
+  [[nodiscard]] bool has_skipped_names() const;
   // Waits until the names of all keys that had changed before the call are pending.
   Result<void> await_barrier();
 
@@ -48,6 +52,7 @@ class ChangeFeed {
   void insert(std::string key);
   Result<void> on_message(Reply& message);
 
+  const Selection& selection_;
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   std::deque<Subscription> subscriptions_;
@@ -55,6 +60,7 @@ class ChangeFeed {
   std::size_t bytes_ = 0;
   Result<void> status_;
   bool has_overflowed_ = false;
+  bool has_skipped_names_ = false;
   bool is_stopping_ = false;
 };
 

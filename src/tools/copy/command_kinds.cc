@@ -30,6 +30,8 @@ CommandKinds::CommandKinds() {
     for (const CommandSpec* const sub : spec->subcommands)
       kinds_[name + '|' + to_lower(sub->name)] = kind_of(*sub);
   }
+  // Redis 6.2 counts all subcommands under this name.
+  kinds_["xgroup"].is_write = true;
 }
 
 void CommandKinds::learn(const std::string& name, const Reply& reply) {

@@ -12,12 +12,14 @@ Result<void> Context::count_failed_cutover(const Error& cause, bool has_fenced) 
   return console.fail(cause.within("ten cutovers have failed, and this ended the last one").message());
 }
 
-Result<NodeStatus> read_status(const Call& call, CommandKinds& kinds) {
-  const auto info =
-      call({"INFO", "server", "clients", "memory", "stats", "replication", "keyspace", "commandstats"});
-  if (!info)
-    return mentions(info.error(), "syntax error") ? info.error().within("a copy needs Redis 7.0 or later")
-                                                  : info.error();
+Result<NodeStatus> read_status(const Call& call, CommandKinds& kinds, const NodeStatus& previous) {
+  // Redis 6.2 accepts only one section.
+  const bool is_old = previous.is_before(7, 0);
+  auto info = call(is_old ? BlockingClient::Words{"INFO", "everything"}
+                          : BlockingClient::Words{"INFO", "server", "clients", "memory", "stats",
+                                                  "replication", "keyspace", "commandstats"});
+  if (!info && !is_old && mentions(info.error(), "with ERR ")) info = call({"INFO", "everything"});
+  if (!info) return info.error();
   auto status = parse_node_status(info->text);
   if (!status) return status;
   for (const auto& command : status->commands) {
@@ -33,7 +35,9 @@ Result<void> scan_keys(const Call& call, const std::function<std::size_t()>& pag
                        const std::function<Result<void>(std::vector<std::string>)>& take) {
   std::string cursor = "0";
   do {
-    auto page = call({"SCAN", cursor, "COUNT", Digits(static_cast<std::int64_t>(page_size()))});
+    const auto count = static_cast<std::int64_t>(page_size());
+    if (count == 0) break;
+    auto page = call({"SCAN", cursor, "COUNT", Digits(count)});
     if (!page) return page.error();
     if (page->parts.size() != 2) return Error("the reply to SCAN is invalid");
     cursor = page->parts[0].text;

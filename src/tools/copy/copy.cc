@@ -27,7 +27,7 @@ class LiveCopy {
       const MonoTime began_at = read_boot_clock();
       auto session = std::make_unique<Session>(context_, fence_);
       const Result<void> copied = session->run();
-      if (copied) return save(session->target());
+      if (copied) return context_.options.is_dry_run ? copied : save(session->target());
       Result<void> retried = context_.count_failed_cutover(copied.error(), session->has_fenced());
       if (retried) retried = check_retry(copied.error(), session->has_overflowed());
       // The fence comes first, because the session may have to wait for an unresponsive node when it ends.
@@ -47,7 +47,8 @@ class LiveCopy {
   Result<void> check_retry(const Error& error, bool has_overflowed) {
     constexpr int kMostOverflows = 3;
     const bool is_busy = mentions(error, "migrating slots") || mentions(error, "LOADING");
-    if (context_.console.has_failed() || is_permanent(error) || (!context_.has_connected && !is_busy))
+    if (context_.options.is_dry_run || context_.console.has_failed() || is_permanent(error) ||
+        (!context_.has_connected && !is_busy))
       return error;
     if (has_overflowed && ++context_.overflows == kMostOverflows) return error;
     // Both calls must run.
@@ -64,7 +65,8 @@ class LiveCopy {
   }
 
   void lift_fence(Session& session) {
-    if (!fence_.is_raised()) return;
+    // A run that is refused leaves the fence of an interrupted copy as it is.
+    if (!context_.has_begun || !fence_.is_raised()) return;
     const Result<void> lifted = fence_.lift();
     if (lifted) {
       print_line("The fence is lifted");
@@ -101,6 +103,11 @@ class LiveCopy {
       return Error(fmt::format(
           "{}. The target had all keys and clients may have switched, but a crash can lose the keys. Fix the cause, and run BGSAVE on each of the target's nodes{}",
           without_period(saved.error()), fence_.is_raised() ? ". The source stays fenced" : ""));
+    if (const auto checked = fence_.check_scripts(); !checked)
+      return Error(
+          without_period(checked.error()) +
+          ". The target may lack the writes of such scripts. The source stays fenced, because clients may have switched" +
+          fence_.describe_undo(true));
     console.enter(State::kDone);
     return {};
   }

@@ -9,7 +9,8 @@
 
 namespace skein {
 
-// Succeeds only if the target has equalled the source at the cutover, and has been saved. Handles SIGUSR1 and
+// Succeeds only if the target has equalled the source at the cutover, and has been saved. A dry run
+// succeeds if nothing blocks the copy. Handles SIGUSR1 and
 // the termination signals, and leaves them blocked. `completeness` decides whether keys may lose details.
 Result<void> copy_live(const Login& source, const Login& target, const CopyOptions& options,
                        seconds stall_timeout, Completeness& completeness);

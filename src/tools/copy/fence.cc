@@ -20,9 +20,11 @@ constexpr std::string_view kImpossibleReplicas = "1000";
 constexpr std::string_view kDefaultMaxLag = "10";
 
 Result<Marker::WriteRule> read_write_rule(const Call& call) {
-  const auto reply = call({"CONFIG", "GET", kReplicas, kMaxLag});
-  if (!reply) return reply.error();
-  Marker::WriteRule rule{std::string(reply->field(kReplicas)), std::string(reply->field(kMaxLag))};
+  // Redis 6.2 accepts only one name.
+  const auto replicas = call({"CONFIG", "GET", kReplicas});
+  const auto max_lag = replicas ? call({"CONFIG", "GET", kMaxLag}) : replicas;
+  if (!max_lag) return max_lag.error();
+  Marker::WriteRule rule{std::string(replicas->field(kReplicas)), std::string(max_lag->field(kMaxLag))};
   if (rule.replicas.empty() || rule.max_lag.empty())
     return Error(fmt::format("CONFIG GET does not show {}", kReplicas));
   return rule;
@@ -56,7 +58,7 @@ Result<void> Fence::prepare(const Route& route, const NodeStatus& primary, bool 
   const auto& [address, alias] = route;
   auto client = std::make_unique<BlockingClient>();
   if (auto connected = client->connect(context_.source.login(), address, alias); !connected) return connected;
-  const auto info = client->call({"INFO", "server", "replication"});
+  const auto info = client->call({"INFO"});
   if (!info) return info.error();
   const std::string run_id = value_in_info(info->text, "run_id");
   if (is_primary
@@ -76,7 +78,8 @@ Result<void> Fence::prepare(const Route& route, const NodeStatus& primary, bool 
     context_.console.warn_once(
         fmt::format("{} is already fenced, and stays so until you lower its {}", name, kReplicas));
   Node& node = nodes_[name] =
-      Node{address, std::move(client), is_primary, true, is_fenced, {}, run_id, *rule, alias};
+      Node{address, std::move(client),      is_primary, true, is_fenced, {}, run_id, *rule,
+           alias,   primary.is_before(7, 0)};
   node.settings.push_back({kReplicas, rule->replicas, kImpossibleReplicas});
   // The server ignores min-replicas-to-write while min-replicas-max-lag is 0.
   if (rule->max_lag == "0") node.settings.push_back({kMaxLag, rule->max_lag, kDefaultMaxLag});
@@ -111,8 +114,11 @@ Result<void> Fence::rehearse() {
     if (!node.is_current) continue;
     for (const Setting& setting : node.settings) {
       if (setting.is_shared && !node.is_primary) continue;
-      if (auto done = run(node, setting.command(node.is_fenced ? setting.fenced : setting.original)); !done)
-        return done.error().within(name);
+      // CLUSTER APPLY records even an unchanged value, so a dry run sends an invalid one.
+      const bool is_probe = setting.is_shared && context_.options.is_dry_run;
+      const std::string_view value = node.is_fenced ? setting.fenced : setting.original;
+      const auto done = run(node, setting.command(is_probe ? "invalid" : value));
+      if (!done && (!is_probe || is_unavailable_command(done.error()))) return done.error().within(name);
     }
   }
   return {};
@@ -185,6 +191,23 @@ Result<void> Fence::verify() {
     if (!info) return info.error().within(name);
     if ((value_in_info(info->text, "role") == "master") != node.is_primary)
       return Error(name + ": its role has changed");
+  }
+  return {};
+}
+
+Result<void> Fence::check_scripts() {
+  for (auto& [name, node] : nodes_) {
+    if (!node.is_current || !node.is_primary || !node.lets_scripts_write) continue;
+    const auto info = run(node, {"INFO", "everything"});
+    const auto status = info ? parse_node_status(info->text) : info.error();
+    if (!status || status->run_id != node.run_id)
+      return Error(
+          fmt::format("the source {} cannot be checked for scripts, which its fence does not stop: {}", name,
+                      status ? "it has restarted" : status.error().message()));
+    if (status->has_unfenced_scripts())
+      return Error(
+          fmt::format("the source {} has run a script since the cutover, and its fence does not stop scripts",
+                      name));
   }
   return {};
 }

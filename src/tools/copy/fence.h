@@ -22,6 +22,8 @@ class Fence {
   Result<void> raise();
   // Fails if a node has lost the fence or has changed its role.
   Result<void> verify();
+  // Fails unless it is certain that no script has written behind the fence of a Redis 6.2.
+  Result<void> check_scripts();
   // Restores the settings. The nodes on which that fails stay fenced until the next call.
   Result<void> lift();
 
@@ -48,6 +50,7 @@ class Fence {
     std::string run_id{};
     Marker::WriteRule original{};
     std::string alias{};  // The Route::alias of `address`.
+    bool lets_scripts_write = false;
   };
 
   Result<void> prepare(const Route& route, const NodeStatus& primary, bool is_primary);

@@ -22,13 +22,19 @@ class KeyCopier {
   KeyCopier(Context& context, Source& source, Target& target, ChangeFeed& feed, Wait wait)
       : context_(context), source_(source), target_(target), feed_(feed), wait_(std::move(wait)) {}
 
-  void limit_rate(std::optional<std::uint64_t> keys_per_second) { keys_per_second_ = keys_per_second; }
+  // Turns --max-keys-per-second on or off.
+  void limit_rate(bool is_limited) {
+    keys_per_second_ = is_limited ? context_.options.keys_per_second : std::nullopt;
+  }
 
   // Returns how many keys one call should get.
-  [[nodiscard]] std::size_t batch_size() const;
+  [[nodiscard]] std::size_t batch_size() const { return source_.batch_size(keys_per_second_.has_value()); }
+  // If databases are merged, this copies each name from whichever of them has it.
   Result<void> copy(int source_db, Keys keys, Large large);
   // Copies these names in all databases, because an invalidation message does not name one.
   Result<void> copy_everywhere(Keys keys, Large large);
+  // The same for names from the feed. Without a fence, it reports them to the context's `writers`.
+  Result<void> copy_announced(Keys keys, Large large);
   // Takes keys that the target has, and handles those that a scan of the source may not return.
   Result<void> remove_stale(int target_db, Keys keys);
 
@@ -66,6 +72,10 @@ class KeyCopier {
 
   [[nodiscard]] std::vector<std::vector<std::string_view>> group_by_owner(Keys keys) const;
   Result<void> copy_from(SourceNode& node, int db, const std::vector<std::string_view>& keys, Large large);
+  Result<void> copy_merged(SourceNode& node, const std::vector<std::string_view>& keys, Large large);
+  // `began_at` is the time before the keys were measured.
+  Result<void> copy_measured(SourceNode& node, int db, const std::vector<std::string_view>& keys,
+                             const KeySizes& sizes, Large large, MonoTime began_at);
   Result<void> copy_whole(SourceNode& node, int db, std::span<const SizedKey> keys);
   Result<void> copy_large(SourceNode& node, int db, const SizedKey& key);
   Result<void> write_dump(int db, const SizedKey& key, const Reply& payload, const Reply& expiry);
@@ -83,6 +93,7 @@ class KeyCopier {
   ValueRules rules_;
   std::unordered_map<std::string, Deferred> deferred_;
   std::unordered_map<std::string, std::uint64_t> streams_;  // Their sizes in bytes.
+  bool reports_keys_ = false;
   bool has_abandoned_ = false;
   bool has_seen_expiring_fields_ = false;
   Speed key_speed_{.units = 100, .millis = 2};

@@ -1,6 +1,7 @@
 #include "marker.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -14,6 +15,7 @@ Marker Marker::parse(std::string_view text) {
   while (!text.empty()) {
     std::string_view line = take_until('\n', text);
     const std::string_view kind = take_until(' ', line);
+    if (kind == "selection") marker.selection = std::exchange(line, {});
     const std::string run_id(take_until(' ', line));
     const auto number = parse_uint64(take_until(' ', line));
     if (!number) continue;
@@ -31,6 +33,7 @@ std::string Marker::text() const {
     text += fmt::format("source {} {} {}\n", shard.run_id, shard.keys, format_slot_ranges(shard.slots));
   for (const auto& [run_id, rule] : unfenced)
     text += fmt::format("unfenced {} {} {}\n", run_id, rule.replicas, rule.max_lag);
+  if (!selection.empty()) text += fmt::format("selection {}\n", selection);
   return text;
 }
 

@@ -24,6 +24,7 @@ struct Marker {
 
   std::vector<SourceShard> shards;            // The source, as it was last seen.
   std::map<std::string, WriteRule> unfenced;  // While the source is fenced: its earlier settings, by run ID.
+  std::string selection{};                    // Selection::text(). Release 0.4.0 has not recorded it.
 
   // Ignores invalid lines.
   [[nodiscard]] static Marker parse(std::string_view text);

@@ -21,8 +21,12 @@ struct NodeStatus {
   struct Keys {
     std::uint64_t total = 0;
     std::uint64_t expiring = 0;
+    std::uint64_t with_expiring_fields = 0;
   };
 
+  std::string product;        // Such as "Valkey 9.1.0".
+  std::string redis_version;  // The version that clients see.
+  bool is_skein = false;
   std::string run_id;
   std::string replication_id;
   std::optional<ServerAddress> primary;  // It is set if the node is a replica.
@@ -32,8 +36,17 @@ struct NodeStatus {
   bool has_blocked_clients = false;
   std::uint64_t evicted_keys = 0;
   std::uint64_t free_memory = UINT64_MAX;  // The bytes left below maxmemory.
+  std::uint64_t data_bytes = 0;            // The used memory without the buffers and the startup memory.
+  std::uint64_t capacity = UINT64_MAX;     // The bytes that maxmemory leaves for keys.
+  std::string eviction_policy;
+  std::uint64_t cached_scripts = 0;
   UnixMillis time{};
 
+  // Returns whether the node is a Redis of an earlier version.
+  [[nodiscard]] bool is_before(std::uint64_t major, std::uint64_t minor) const;
+  // Before Redis 7.0, min-replicas-to-write does not apply to scripts. The script cache also shows the
+  // scripts that ran before the statistics were reset.
+  [[nodiscard]] bool has_unfenced_scripts() const;
   [[nodiscard]] std::uint64_t count_calls(const std::function<bool(const std::string&)>& selects) const;
 };
 
@@ -45,8 +58,6 @@ struct NodeStatus {
 // The same for changes at the source that are announced without key names, or not at all.
 [[nodiscard]] std::string find_bulk_change(const NodeStatus& before, const NodeStatus& now);
 
-// Returns whether the command waits for an element of a list or a sorted set, and removes it.
-[[nodiscard]] bool is_blocking_pop(const std::string& command);
 // Returns whether this write command can change a stream without an invalidation message.
 [[nodiscard]] bool changes_stream_silently(const std::string& command);
 

@@ -22,7 +22,7 @@ struct PieceJob {
   int source_db;
   int target_db;
   std::string_view key;
-  std::uint64_t bytes;  // The reply to MEMORY USAGE.
+  std::uint64_t bytes;  // The result of measure_keys().
   // Runs after each piece, and may use both connections.
   const std::function<Result<void>()>& between_pieces;
 };

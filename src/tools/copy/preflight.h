@@ -6,12 +6,22 @@
 
 namespace skein::copy {
 
-// Runs before each scan. Fails if the scan could destroy data: if both ends are the same, if the target has
-// keys that are not from a copy, or if the source has lost its keys. With --resume, it first loads the
-// marker.
+using Check = std::function<Result<void>()>;
+
+// Runs before each rescan. Fails if the scan could destroy data: if both ends are the same, if the target has
+// keys that are not from a copy, or if the source has lost its keys.
 Result<void> check_ends(Context& context, Source& source, Target& target);
 
-// Runs before the first scan. Checks the permissions, and warns of what will not work at the target.
-Result<void> check_requirements(Context& context, Source& source, Target& target);
+// Returns the checks of the plan, which must run in order: those of check_ends(), and the versions,
+// databases, permissions and libraries. With --resume, one of them loads the marker.
+[[nodiscard]] std::vector<Check> list_first_checks(Context& context, Source& source, Target& target);
+
+// These functions describe a problem, or return an empty string.
+// A primary of the target refuses writes at the moment.
+[[nodiscard]] Result<std::string> find_write_refusal(Target& target);
+// The fence would stop the applications whose keys stay behind, and the operator has not accepted that.
+[[nodiscard]] std::string find_stopped_bystanders(const Context& context);
+// The fence would not stop the source's scripts.
+[[nodiscard]] std::string find_unfenced_scripts(Source& source);
 
 }  // namespace skein::copy

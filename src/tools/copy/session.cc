@@ -6,7 +6,9 @@
 #include <skein/base/checksums.h>
 #include <skein/base/clock.h>
 
+#include "find_workers.h"
 #include "library_copy.h"
+#include "planner.h"
 #include "preflight.h"
 
 namespace skein::copy {
@@ -17,24 +19,30 @@ using Large = KeyCopier::Large;
 
 constexpr milliseconds kPollInterval{500};
 constexpr seconds kLargeKeyQuietTime{10};
-constexpr seconds kWorkerQuietTime{5};
-constexpr seconds kWriterQuietTime{2};
 constexpr seconds kReplicaTimeout{2};
+constexpr std::string_view kLapsed = "the request has lapsed";
 
 }  // namespace
 
 Session::Session(Context& context, Fence& fence)
     : context_(context),
       fence_(fence),
+      feed_(context.selection),
       source_(context),
       target_(context),
       copier_(context, source_, target_, feed_, [this](milliseconds time) { return wait(time); }) {}
 
-// A server may count a blocking command when it times out, which also happens behind the fence.
-std::uint64_t Session::count_writes(bool with_blocking) const {
-  return source_.count_calls([&](const std::string& name) {
+bool Session::watches_keys() const {
+  return !context_.options.fences && context_.leaves_keys && source_.is_tracked();
+}
+
+CallCounts Session::list_writes() const {
+  // A server may count a blocking command when it times out, which also happens behind the fence.
+  const bool with_blocking = !context_.options.fences || !source_.is_tracked();
+  return source_.list_calls([&](const std::string& name) {
     const CommandKind kind = context_.kinds[name];
-    return kind.is_write && (with_blocking || !kind.is_blocking);
+    const bool is_announced = !changes_stream_silently(name) && !name.starts_with("function");
+    return kind.is_write && (with_blocking || !kind.is_blocking) && !(is_announced && watches_keys());
   });
 }
 
@@ -80,11 +88,14 @@ Result<void> Session::poll(LayoutCheck check) {
   // This is a moving average. The target is assumed to answer as quickly as the source.
   poll_time_ =
       (3 * poll_time_ + std::chrono::ceil<milliseconds>(2 * (polled_at_ - began_at)) + milliseconds{3}) / 4;
-  const bool is_blocked = source_.has_blocked_clients();
-  context_.workers.observe(source_.count_calls(is_blocking_pop), is_blocked, polled_at_);
-  writers_.observe(count_writes(true), false, polled_at_);
+  context_.leaves_keys = context_.leaves_keys || feed_.has_skipped_names();
+  if (auto safe = check_fence_is_safe(); !safe) return safe;
+  context_.writers.observe(list_writes(), polled_at_);
+  const bool looks_closely = seeks_workers_ && !context_.console.request().is_forced();
+  if (auto seen = observe_workers(context_, source_, looks_closely, polled_at_); !seen) return seen;
   // A blocked XREADGROUP has created its consumer, but some servers count it only when it ends.
-  if (std::exchange(silent_writes_, count_silent_writes()) != count_silent_writes() || is_blocked)
+  if (std::exchange(silent_writes_, count_silent_writes()) != count_silent_writes() ||
+      source_.has_blocked_clients())
     may_streams_differ_ = true;
   update_estimate();
   context_.marker.shards = source_.describe_shards();
@@ -96,23 +107,21 @@ Result<void> Session::wait(milliseconds time) {
   return read_boot_clock() - polled_at_ >= kPollInterval ? poll(LayoutCheck::kSlots) : Result<void>();
 }
 
-// Tests the permissions for the fence, and lifts the fence of an interrupted copy, because a scan takes long.
-Result<void> Session::check_fence() {
-  if (!context_.options.fences) {
-    if (!context_.marker.unfenced.empty())
-      context_.console.warn_once(
-          "if the interrupted copy has fenced the source, it stays fenced. Use --fence to lift that fence during the scan");
-    return {};
-  }
-  auto able = fence_.prepare(source_);
-  if (able) able = fence_.rehearse();
-  if (!able && is_permanent(able.error()))
-    return Error(
-        able.error().message() +
-        ". The source cannot be fenced. Allow that command, or omit --fence and stop the writers yourself");
-  if (!able || !fence_.is_raised()) return able;
-  print_line("Lifting the fence of the interrupted copy");
-  return fence_.lift();
+Result<void> Session::check_fence_is_safe() {
+  if (!context_.options.fences) return {};
+  if (std::string cause = find_stopped_bystanders(context_); !cause.empty())
+    return context_.console.fail(std::move(cause));
+  if (const std::string cause = find_unfenced_scripts(source_); !cause.empty())
+    return context_.console.fail(cause + ". Omit --fence, and stop the writers for the cutover");
+  return {};
+}
+
+Result<void> Session::present_plan() {
+  const auto plan = make_plan(context_, source_, target_, fence_, feed_);
+  if (!plan) return plan.error();
+  print_line(plan->text());
+  const Result<void> verdict = plan->verdict();
+  return verdict ? verdict : context_.console.fail(verdict.error().message());
 }
 
 Result<void> Session::check_successors() {
@@ -133,13 +142,13 @@ Result<void> Session::open() {
   if (auto opened = source_.open(feed_); !opened) return opened;
   if (auto opened = target_.open(); !opened) return opened;
   context_.has_connected = true;
-  if (auto safe = check_ends(context_, source_, target_); !safe) return safe;
-  if (!context_.has_begun) {
-    if (auto met = check_requirements(context_, source_, target_); !met) return met;
-    if (auto able = check_fence(); !able) return able;
-  }
+  auto safe = context_.has_begun ? check_ends(context_, source_, target_) : present_plan();
+  if (!safe || context_.options.is_dry_run) return safe;
   silent_writes_ = count_silent_writes();
-  context_.has_begun = true;
+  if (!std::exchange(context_.has_begun, true) && fence_.is_raised()) {
+    print_line("Lifting the fence of the interrupted copy, because the scan takes long");
+    if (auto lifted = fence_.lift(); !lifted) return lifted;
+  }
   if (auto current = check_successors(); !current) return current;
   if (auto writable = target_.test_writes(); !writable) return writable;
   if (auto polled = poll(LayoutCheck::kMigrations); !polled) return polled;
@@ -176,12 +185,13 @@ Result<void> Session::scan_source() {
   for (SourceNode& node : source_.nodes()) {
     for (const int db : source_.databases()) {
       const auto copy_page = [&](std::vector<std::string> keys) -> Result<void> {
-        has_stray_keys_ |= std::erase_if(keys, [&](const auto& key) {
-                             return &source_.nodes()[source_.owner_of(key)] != &node;
-                           }) > 0;
+        has_stray_keys_ |=
+            std::erase_if(keys, [&](const auto& key) { return !source_.is_owner(node, key); }) > 0;
+        std::erase_if(keys, [&](const auto& key) { return !context_.selection.has_key(key); });
+        if (auto waited = keys.empty() ? wait(milliseconds{0}) : Result<void>(); !waited) return waited;
         if (auto copied = copier_.copy(db, keys, Large::kCopy); !copied) return copied;
         if (++pages % kPagesPerRound != 0) return {};
-        return copier_.copy_everywhere(feed_.take(kPagesPerRound * copier_.batch_size()), Large::kDefer);
+        return copier_.copy_announced(feed_.take(kPagesPerRound * copier_.batch_size()), Large::kDefer);
       };
       auto scanned = scan_keys([&](const BlockingClient::Words& command) { return node.call(db, command); },
                                [&] { return copier_.batch_size(); }, copy_page);
@@ -196,37 +206,65 @@ Result<void> Session::follow() {
   constexpr milliseconds kPause{20};
   const std::size_t most = kBatchesPerRound * copier_.batch_size();
   const std::vector<std::string> keys = feed_.take(most);
-  if (auto copied = copier_.copy_everywhere(keys, Large::kDefer); !copied) return copied;
+  if (auto copied = copier_.copy_announced(keys, Large::kDefer); !copied) return copied;
   const auto quiet = copier_.take_deferred(read_boot_clock() - kLargeKeyQuietTime);
   if (auto copied = copier_.copy_everywhere(quiet, Large::kCopy); !copied) return copied;
   if (auto flushed = target_.flush(); !flushed) return flushed;
   return wait(keys.size() < most ? kPause : milliseconds{0});
 }
 
-Result<void> Session::follow_until(const std::function<bool()>& is_met, std::string_view reason) {
-  if (!is_met() && !reason.empty()) print_line(reason);
-  while (!is_met()) {
-    if (auto followed = follow(); !followed) return followed;
+Result<bool> Session::keep_waiting(std::string_view cause, MonoTime since) {
+  if (!context_.options.cuts_over_at_once) return !context_.console.lapse_request(cause);
+  held_time_ += read_boot_clock() - since;
+  if (held_time_ <= context_.stall_timeout) return true;
+  return context_.console.fail(
+      fmt::format("the cutover has waited for {} s, because {}", context_.stall_timeout.count(), cause));
+}
+
+Result<bool> Session::hold_cutover(const std::function<bool()>& is_met,
+                                   const std::function<std::string()>& describe, std::string_view cause) {
+  constexpr seconds kDescriptionInterval{5};
+  std::string shown;
+  for (MonoTime shown_at = read_boot_clock() - kDescriptionInterval + seconds{1}; !is_met();) {
+    const MonoTime began_at = read_boot_clock();
+    if (began_at - shown_at >= kDescriptionInterval) {
+      shown_at = began_at;
+      if (std::string text = describe(); !text.empty() && text != shown) print_line(shown = std::move(text));
+    }
+    if (auto followed = follow(); !followed) return followed.error();
+    auto waits = keep_waiting(cause, began_at);
+    if (!waits && shown.empty()) print_line(describe());
+    if (!waits || !*waits) return waits;
   }
-  return {};
+  return true;
 }
 
-Result<void> Session::await_workers() {
-  if (auto polled = poll(LayoutCheck::kSlots); !polled) return polled;
-  // With --cutover, a signal overrides the wait only if it comes after the message.
-  const int first_signal = std::min(context_.console.cutover_signals(), 1);
-  return follow_until(
-      [&] {
-        return context_.workers.has_lasted(kWorkerQuietTime) ||
-               context_.console.cutover_signals() > first_signal;
-      },
-      "Waiting until no worker has used a blocking pop or a blocking stream read for 5 s. Stop the workers, because the "
-      "cutover would lose or repeat their running jobs. Another SIGUSR1 ends this wait");
+bool Session::have_workers_stopped() {
+  return context_.console.request().is_forced() || context_.workers.have_stopped();
 }
 
-Result<void> Session::await_writers() {
-  return follow_until([&] { return writers_.has_lasted(kWriterQuietTime); },
-                      "Waiting until the source has had no writes for 2 s. Stop the writers");
+Result<bool> Session::await_workers() {
+  seeks_workers_ = true;
+  if (auto polled = poll(LayoutCheck::kSlots); !polled) return polled.error();
+  if (have_workers_stopped()) return true;
+  Console& console = context_.console;
+  console.request().on_held_by_workers();
+  print_line(fmt::format(
+      "Waiting until the source has shown no sign of job workers for {} s. Stop the workers, because the cutover would lose or repeat their running jobs. {} to end this wait",
+      WorkerSigns::kQuietTime.count(), console.is_interactive() ? "Type force" : "Send another SIGUSR1"));
+  return hold_cutover([&] { return have_workers_stopped(); }, [&] { return context_.workers.describe(); },
+                      "the workers have not stopped");
+}
+
+Result<bool> Session::await_writers() {
+  WriterSigns& writers = context_.writers;
+  if (writers.have_stopped()) return true;
+  print_line(fmt::format("Waiting until {} had no writes for {} s. Stop the writers",
+                         watches_keys() ? "the selected keys have" : "the source has",
+                         WriterSigns::kQuietTime.count()));
+  writers.forget_names();
+  return hold_cutover([&] { return writers.have_stopped(); }, [&] { return writers.take_description(); },
+                      "the writers have not stopped");
 }
 
 Result<void> Session::copy_streams() {
@@ -234,26 +272,29 @@ Result<void> Session::copy_streams() {
   return copier_.copy_everywhere(copier_.list_streams(), Large::kCopy);
 }
 
-Result<void> Session::catch_up() {
+Result<bool> Session::catch_up() {
   constexpr milliseconds kShortRound{50};
   constexpr int kMostRounds = 5;
-  if (auto copied = copy_libraries(context_, source_, target_, false); !copied) return copied;
-  if (auto copied = copier_.copy_everywhere(feed_.take(SIZE_MAX), Large::kDefer); !copied) return copied;
+  if (auto copied = copy_libraries(context_, source_, target_, false); !copied) return copied.error();
+  if (auto copied = copier_.copy_announced(feed_.take(SIZE_MAX), Large::kDefer); !copied)
+    return copied.error();
   const auto quiet = copier_.take_deferred(read_boot_clock() - seconds{1});
-  if (auto copied = copier_.copy_everywhere(quiet, Large::kCopy); !copied) return copied;
-  if (auto copied = copy_streams(); !copied) return copied;
+  if (auto copied = copier_.copy_everywhere(quiet, Large::kCopy); !copied) return copied.error();
+  if (auto copied = copy_streams(); !copied) return copied.error();
   const MonoTime deadline = read_boot_clock() + context_.stall_timeout;
   for (int round = 1;; ++round) {
     const MonoTime began_at = read_boot_clock();
-    if (auto copied = copier_.copy_everywhere(feed_.take(SIZE_MAX), Large::kDefer); !copied) return copied;
-    if (auto waited = wait(milliseconds{0}); !waited) return waited;
-    const auto lagging = target_.find_unconfirmed(kReplicaTimeout);
+    if (auto copied = copier_.copy_announced(feed_.take(SIZE_MAX), Large::kDefer); !copied)
+      return copied.error();
+    if (auto waited = wait(milliseconds{0}); !waited) return waited.error();
+    const auto lagging = find_lagging_replica();
     if (!lagging) return lagging.error();
-    if (lagging->empty() && (round >= kMostRounds || read_boot_clock() - began_at < kShortRound)) return {};
+    if (lagging->empty() && (round >= kMostRounds || read_boot_clock() - began_at < kShortRound)) return true;
     if (lagging->empty()) continue;
-    const std::string cause = fmt::format("a replica of the target {} does not confirm the writes", *lagging);
+    const std::string& cause = *lagging;
     if (read_boot_clock() > deadline) return context_.console.fail(cause);
     context_.console.warn_once("the cutover waits, because " + cause);
+    if (context_.console.lapse_request(cause)) return false;
   }
 }
 
@@ -262,35 +303,58 @@ Result<void> Session::catch_up() {
 Result<void> Session::compare_counts() {
   const std::uint64_t at_source = source_.count_keys_without_expiry();
   const std::uint64_t at_target = target_.count_keys_without_expiry();
-  if (at_source == at_target || has_stray_keys_ || copier_.has_seen_expiring_fields()) return {};
+  if (at_source == at_target || context_.selection.has_filters() || has_stray_keys_ ||
+      copier_.has_seen_expiring_fields())
+    return {};
   const std::string cause =
       fmt::format("the source has {} keys without an expiry, but the target has {}", at_source, at_target);
   return ++context_.count_mismatches > 1 ? context_.console.fail(cause) : Error(cause);
 }
 
+// A second barrier shows what has changed during the pass. A name that no longer exists does not count as a
+// write, because the key may have expired or belong to another database, but it is removed at the target.
+Result<std::string> Session::check_selected_keys(std::uint64_t changed_keys) {
+  if (auto passed = feed_.await_barrier(); !passed) return passed.error();
+  const std::vector<std::string> keys = feed_.take(SIZE_MAX);
+  if (auto copied = copier_.copy_announced(keys, Large::kDefer); !copied) return copied.error();
+  if (context_.writers.count_changed_keys() != changed_keys) return std::string("a selected key was written");
+  if (keys.empty()) return std::string();
+  if (auto flushed = target_.flush(); !flushed) return flushed.error();
+  return find_lagging_replica();
+}
+
+Result<std::string> Session::find_lagging_replica() {
+  auto lagging = target_.find_unconfirmed(kReplicaTimeout);
+  if (!lagging || lagging->empty()) return lagging;
+  return fmt::format("a replica of the target {} does not confirm the writes", *lagging);
+}
+
 Result<std::string> Session::run_last_pass() {
   const bool is_fenced = context_.options.fences;
   if (auto polled = poll(LayoutCheck::kSlots); !polled) return polled.error();
-  const std::uint64_t writes = count_writes(!is_fenced);
+  const CallCounts writes = list_writes();
+  const bool had_watched_keys = watches_keys();
+  const std::uint64_t changed_keys = context_.writers.count_changed_keys();
   const std::uint64_t evictions = source_.count_evictions();
-  if (!source_.is_tracked() && count_writes(true) != writes_before_scan_)
+  if (!source_.is_tracked() && writes != writes_before_scan_)
     return context_.console.fail(
         "the source was written during the scan, and does not report its changes. Stop all writers");
   static_cast<void>(copier_.take_abandoned());
   if (auto passed = feed_.await_barrier(); !passed) return passed.error();
-  if (auto copied = copier_.copy_everywhere(feed_.take(SIZE_MAX), Large::kDefer); !copied)
+  if (auto copied = copier_.copy_announced(feed_.take(SIZE_MAX), Large::kDefer); !copied)
     return copied.error();
   // Of these keys, the streams are not in the copier's list until they have been copied.
   const auto large = copier_.take_deferred(read_boot_clock());
   if (auto copied = copy_streams(); !copied) return copied.error();
   if (auto copied = copier_.copy_everywhere(large, Large::kCopy); !copied) return copied.error();
   if (auto copied = copy_libraries(context_, source_, target_, true); !copied) return copied.error();
-  const auto lagging = target_.find_unconfirmed(kReplicaTimeout);
-  if (!lagging) return lagging.error();
-  if (!lagging->empty())
-    return fmt::format("a replica of the target {} does not confirm the writes", *lagging);
+  if (auto lagging = find_lagging_replica(); !lagging || !lagging->empty()) return lagging;
   if (auto polled = poll(LayoutCheck::kMigrations); !polled) return polled.error();
-  if (count_writes(!is_fenced) != writes) return std::string("the source was written");
+  if (list_writes() != writes || watches_keys() != had_watched_keys)
+    return std::string("the source was written");
+  if (auto cause = had_watched_keys ? check_selected_keys(changed_keys) : std::string();
+      !cause || !cause->empty())
+    return cause;
   if (auto current = check_successors(); !current) return current.error();
   if (copier_.take_abandoned()) return std::string("a large key has changed");
   if (auto holds = is_fenced ? fence_.verify() : Result<void>(); !holds) return holds.error();
@@ -302,8 +366,18 @@ Result<std::string> Session::run_last_pass() {
 Result<std::string> Session::cut_over() {
   Result<void> ready = poll(LayoutCheck::kMigrations);
   if (ready) ready = check_successors();
-  if (ready) ready = catch_up();
   if (!ready) return ready.error();
+  Result<bool> waited = catch_up();
+  if (waited && *waited && !context_.options.fences) {
+    context_.console.enter(State::kCutover);
+    waited = await_writers();
+  }
+  if (!waited) return waited.error();
+  if (!*waited) return std::string(kLapsed);
+  // A worker may have started during these waits.
+  if (auto polled = poll(LayoutCheck::kSlots); !polled) return polled.error();
+  if (!have_workers_stopped()) return std::string("a worker has become active");
+  seeks_workers_ = false;
   if (context_.options.fences) {
     ready = fence_.prepare(source_);
     if (ready) fence_.record();
@@ -314,40 +388,53 @@ Result<std::string> Session::cut_over() {
     has_fenced_ = true;
     ready = fence_.raise();
     if (ready) ready = fence_.verify();
-  } else {
-    context_.console.enter(State::kCutover);
-    ready = await_writers();
+    if (!ready) return ready.error();
   }
-  if (!ready) return ready.error();
   auto obstacle = run_last_pass();
   if (!obstacle || !obstacle->empty()) return obstacle;
   // This is the last chance to notice a termination signal before clients may switch.
-  if (auto waited = context_.console.wait(milliseconds{0}); !waited) return waited.error();
+  if (auto alive = context_.console.wait(milliseconds{0}); !alive) return alive.error();
   if (auto removed = target_.remove_marker(); !removed) return removed.error();
   return obstacle;
 }
 
-Result<void> Session::run() {
-  const CopyOptions& options = context_.options;
-  Console& console = context_.console;
-  copier_.limit_rate(options.keys_per_second);
-  if (auto opened = open(); !opened) return opened;
-  console.enter(State::kScanning);
-  if (auto stopped = source_.is_tracked() ? Result<void>() : await_writers(); !stopped) return stopped;
-  writes_before_scan_ = count_writes(true);
+Result<void> Session::scan() {
+  if (!source_.is_tracked()) {
+    // Only --cutover accepts such a source, so the request cannot lapse.
+    Result<bool> stopped = await_workers();
+    if (stopped) stopped = await_writers();
+    if (!stopped) return stopped.error();
+    seeks_workers_ = false;
+  }
+  writes_before_scan_ = list_writes();
   if (auto copied = copy_libraries(context_, source_, target_, false); !copied) return copied;
   if (auto scanned = scan_target(); !scanned) return scanned;
   if (auto scanned = scan_source(); !scanned) return scanned;
-  if (auto polled = poll(LayoutCheck::kSlots); !polled) return polled;
+  return poll(LayoutCheck::kSlots);
+}
+
+Result<void> Session::run() {
+  Console& console = context_.console;
+  copier_.limit_rate(true);
+  if (auto opened = open(); !opened || context_.options.is_dry_run) return opened;
+  console.enter(State::kScanning);
+  if (auto scanned = scan(); !scanned) return scanned;
   for (;;) {
+    seeks_workers_ = false;
+    copier_.limit_rate(true);
+    console.lapse_request("the cutover has not succeeded");
     console.enter(State::kFollowing);
-    const auto is_requested = [&] { return options.cuts_over_at_once || console.cutover_signals() > 0; };
-    if (auto requested = follow_until(is_requested, ""); !requested) return requested;
-    if (auto stopped = await_workers(); !stopped) return stopped;
-    copier_.limit_rate(std::nullopt);
+    while (!console.request().is_pending()) {
+      if (auto followed = follow(); !followed) return followed;
+    }
+    const auto stopped = await_workers();
+    if (!stopped) return stopped.error();
+    if (!*stopped) continue;
+    copier_.limit_rate(false);
     const auto obstacle = cut_over();
     if (!obstacle) return obstacle.error();
     if (obstacle->empty()) return {};
+    if (*obstacle == kLapsed) continue;
     if (auto counted = context_.count_failed_cutover(Error(*obstacle), std::exchange(has_fenced_, false));
         !counted)
       return counted;

@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "abilities.h"
 #include "change_feed.h"
 #include "context.h"
 
@@ -16,22 +17,33 @@ class SourceNode {
   [[nodiscard]] const LiveShard& shard() const { return primary_.shard; }
   [[nodiscard]] std::string name() const { return name_of(shard()); }
   [[nodiscard]] const NodeStatus& status() const { return status_; }
+  [[nodiscard]] const Abilities& abilities() const { return abilities_; }
   [[nodiscard]] ReadLimits limits() const { return choose_read_limits(status_.free_memory); }
 
-  // These functions turn an error reply into an error that names the node.
+  // These functions turn an error reply into an error that names the node. Those that take a database, except
+  // ask_as_is(), also answer PEXPIRETIME for a node that lacks it.
   Result<Reply> call(const BlockingClient::Words& command);
   Result<Reply> call(int db, const BlockingClient::Words& command);
   Result<std::vector<Reply>> ask(int db, const std::vector<BlockingClient::Words>& commands);
+  Result<std::vector<Reply>> ask_as_is(int db, const std::vector<BlockingClient::Words>& commands);
+  // Returns error replies like other replies.
+  Result<std::vector<Reply>> ask_unchecked(int db, const std::vector<BlockingClient::Words>& commands);
 
+  // Reads the first status and the abilities.
+  Result<void> open(CommandKinds& kinds);
   // Reads the status. After the first call, it fails if the node must be scanned again.
   Result<void> refresh(CommandKinds& kinds, LayoutCheck check);
   // Fails if the user's key patterns are too narrow, because SCAN and tracking then omit keys without an
   // error.
   Result<void> check_sees_all_keys();
+  // Takes a name that was seen in two merged databases. Returns an empty string unless it is still in both,
+  // because the key may only have moved.
+  Result<std::string> describe_collision(std::string_view key, int db, int other_db);
 
  private:
   ShardConnection primary_;
   NodeStatus status_;
+  Abilities abilities_;
   int db_ = 0;
 };
 
@@ -46,13 +58,23 @@ class Source {
 
   [[nodiscard]] std::deque<SourceNode>& nodes() { return nodes_; }
   [[nodiscard]] std::size_t owner_of(std::string_view key) const;
+  [[nodiscard]] bool is_owner(const SourceNode& node, std::string_view key) const {
+    return &nodes_[owner_of(key)] == &node;
+  }
+  // Returns how many keys one round trip should look up, optionally within --max-keys-per-second.
+  [[nodiscard]] std::size_t batch_size(bool limits_rate = true) const;
   // The databases that are copied.
   [[nodiscard]] const std::set<int>& databases() const { return databases_; }
   // Returns false if the source refuses to report its changes.
-  [[nodiscard]] bool is_tracked() const { return is_tracked_; }
+  [[nodiscard]] bool is_tracked() const { return tracking_refusal_.empty(); }
+  [[nodiscard]] const std::string& tracking_refusal() const { return tracking_refusal_; }
 
   // These functions use the statuses of the last refresh.
   [[nodiscard]] std::uint64_t count_calls(const std::function<bool(const std::string&)>& selects) const;
+  [[nodiscard]] CallCounts list_calls(const std::function<bool(const std::string&)>& selects) const;
+  // Returns the databases that have keys, and are not copied.
+  [[nodiscard]] std::set<int> list_other_databases() const;
+  [[nodiscard]] bool has_expiring_fields() const;
   [[nodiscard]] bool has_blocked_clients() const;
   [[nodiscard]] std::uint64_t count_evictions() const;
   [[nodiscard]] std::uint64_t count_keys_without_expiry() const;
@@ -65,7 +87,7 @@ class Source {
   std::deque<SourceNode> nodes_;
   std::vector<std::uint16_t> owners_ = std::vector<std::uint16_t>(kSlotCount);
   std::set<int> databases_;
-  bool is_tracked_ = true;
+  std::string tracking_refusal_;
 };
 
 }  // namespace skein::copy

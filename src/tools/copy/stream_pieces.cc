@@ -46,7 +46,14 @@ class StreamReader {
       return read;
     stream_->set_last_id(last);
     stream_->set_max_deleted_id(to_id(member(*info, "max-deleted-entry-id")));
-    stream_->set_entries_added(static_cast<std::uint64_t>(member(*info, "entries-added").number));
+    const Reply& added = member(*info, "entries-added");
+    const bool has_counters = added.kind == Reply::Kind::kNumber;
+    // Redis 6.2 does not count the added and the read entries. They are derived as when its RDB file is
+    // loaded.
+    stream_->set_entries_added(has_counters ? static_cast<std::uint64_t>(added.number) : stream_->size());
+    for (auto& group : stream_->groups()) {
+      if (!has_counters) group.second.entries_read = stream_->count_up_to(group.second.last_id);
+    }
     const auto expiry = read({"PEXPIRETIME", job_.key});
     if (!expiry) return expiry.error();
     if (expiry->number == kMissing)

@@ -14,7 +14,7 @@ using backup::kCopyMarker;
 
 Result<NodeStatus> Target::read(Node& node) {
   return read_status([&](const BlockingClient::Words& command) { return node.writer.link().call(command); },
-                     context_.kinds);
+                     context_.kinds, node.status);
 }
 
 std::uint64_t Target::count_other_writes(const Node& node, const NodeStatus& status) const {

@@ -122,7 +122,7 @@ TEST(CommandLine, ToolOptionsMayAppearAnywhere) {
   const CommandLine copy = parsed({"--copy", "--fence", "a:1", "b:2", "--source-db", "3", "--fence"});
   EXPECT_EQ(copy.copy.source, "a:1");
   EXPECT_EQ(copy.checked_server, "b:2");
-  EXPECT_EQ(copy.copy.source_db, 3);
+  EXPECT_EQ(copy.copy.source_dbs, std::set{3});
   EXPECT_TRUE(copy.copy.fences && !copy.copy.resumes);
 
   const CommandLine resize = parsed(
@@ -132,6 +132,20 @@ TEST(CommandLine, ToolOptionsMayAppearAnywhere) {
   EXPECT_EQ(resize.stall_seconds, 5U);
   EXPECT_EQ(resize.config_file, "a.conf");
   EXPECT_EQ(parsed({"--resize", "a:1", "2", "--remove", ""}).removed_nodes, "");
+}
+
+TEST(CommandLine, ACopySelectsDatabasesAndKeys) {
+  const CopyOptions copy = parsed({"--copy", "a:1", "b:2", "--source-db", "5,0", "--source-db=2", "--match",
+                                   "a*", "--match", "[bc],*", "--exclude", "-x", "--fence-all", "--dry-run"})
+                               .copy;
+  EXPECT_THAT(copy.source_dbs, testing::ElementsAre(0, 2, 5));
+  EXPECT_THAT(copy.matches, testing::ElementsAre("[bc],*", "a*"));
+  EXPECT_THAT(copy.excludes, testing::ElementsAre("-x"));
+  EXPECT_TRUE(copy.fences && copy.fences_all && copy.is_dry_run);
+  using Arguments = std::vector<std::string>;
+  for (const char* const list : {"", "1,", ",1", "1,,2", "-1", "1 2"})
+    EXPECT_FALSE(parse_command_line(Arguments{"skein", "--copy", "a:1", "b:2", "--source-db", list})) << list;
+  EXPECT_FALSE(parse_command_line(Arguments{"skein", "--copy", "a:1", "b:2", "--exclude", "--dry-run"}));
 }
 
 TEST(CommandLine, ToolErrorsDoNotRepeatArguments) {
