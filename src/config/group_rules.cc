@@ -28,7 +28,7 @@ std::optional<Contradiction> find_setting_without_group(const Config& config) {
         std::pair{"group-discovery-pass", !config->group_discovery_pass.empty()}}) {
     if (is_set) return Contradiction{name, fmt::format("{} requires a replica group (group-name)", name)};
   }
-  if (config->cluster_quorum == ClusterQuorum::kNodes && !config->sync_replication) {
+  if (config->cluster_quorum == ClusterQuorum::kNodes && config->sync_replication != SyncMode::kYes) {
     return Contradiction{
         "cluster-quorum",
         "cluster-quorum nodes requires sync-replication yes, because replicas vote only on the in-sync set of synchronous replication"};

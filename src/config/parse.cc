@@ -100,7 +100,7 @@ class Loader {
       return config_error(set_at_[&directive("replicaof")], "replicaof",
                           "replicaof directive not allowed in cluster mode");
     }
-    if (!loaded_.config->is_on_bus() && loaded_.config->sync_replication)
+    if (!loaded_.config->is_on_bus() && loaded_.config->sync_replication == SyncMode::kYes)
       return config_error(set_at_[&directive("sync-replication")], "sync-replication", kSyncNeedsCluster);
     if (auto result = read_bus_protection(); !result) return result.error();
     for (LikelyMistake& mistake : find_likely_mistakes(loaded_))
@@ -274,7 +274,8 @@ class Loader {
     Config& config = loaded_.config;
     for (const Directive& row : all_directives()) {
       const auto implied = config->has_group_name() ? value_implied_by_group(row) : std::nullopt;
-      if (implied && !set_at_.contains(&row)) (void)config.set(row, *implied);
+      // `sync-replication auto` leaves the choice to the server, as a missing line does.
+      if (implied && (!set_at_.contains(&row) || config.text(row) == "auto")) (void)config.set(row, *implied);
     }
     if (sentinel_ && config->has_group_name()) {
       return config_error(set_at_[&directive("group-name")], "group-name",

@@ -11,6 +11,7 @@ inline constexpr std::string_view kDisklessLoadWords[] = {"disabled", "on-empty-
 inline constexpr std::string_view kPropagationWords[] = {"ignore", "panic", "panic-on-replicas"};
 inline constexpr std::string_view kEndpointWords[] = {"ip", "hostname", "unknown-endpoint"};
 inline constexpr std::string_view kFailbackWords[] = {"no", "restart", "yes"};
+inline constexpr std::string_view kSyncWords[] = {"no", "yes", "auto"};
 inline constexpr std::string_view kQuorumWords[] = {"primaries", "nodes"};
 inline constexpr std::string_view kTlsAuthWords[] = {"no", "yes", "optional"};
 inline constexpr std::string_view kTlsVerifyHostWords[] = {"no", "yes", "auto"};
@@ -177,23 +178,27 @@ inline constexpr std::array kClusterRows{
     /// Lets this replica take over if that spreads the primaries more evenly across hosts; with `restart`,
     /// only if it lost the primary role in a quick restart. Skein only.
     choice<&S::cluster_failback>("cluster-failback", "restart", kFailbackWords),
-    /// Makes a cluster primary acknowledge a write only when every replica in its in-sync set has it, and
-    /// replaces a primary whose process has died without waiting for the node timeout. Skein only.
-    boolean<&S::sync_replication>("sync-replication", "no").acts(SettingAction::kSyncReplication),
+    /// Makes a cluster primary acknowledge a write only when its in-sync replicas have it, and replaces a
+    /// crashed primary at once. After several faults, `yes` waits for the node with the writes, while `auto`
+    /// continues without it. `auto` stays asynchronous beside Redis nodes and unsuitable replicas. Skein
+    /// only.
+    choice<&S::sync_replication>("sync-replication", "auto", kSyncWords)
+        .acts(SettingAction::kSyncReplication),
     /// Which nodes decide on a failover. With `nodes`, which needs `sync-replication yes`, replicas vote too.
     /// A cluster switches when all of its nodes have the same value. Skein only.
     choice<&S::cluster_quorum>("cluster-quorum", "primaries", kQuorumWords),
     /// With `sync-replication yes`, refuses writes while fewer than this many replicas are in sync. Skein
     /// only.
     integer<&S::min_sync_replicas>("min-sync-replicas", "0", 0, 63),
-    /// With `sync-replication yes`, how many milliseconds a restarted shard waits for a missing member of its
-    /// in-sync set before it continues and may lose acknowledged writes; 0 waits forever. Skein only.
+    /// How many milliseconds a restarted synchronous shard waits for a missing member of its in-sync set
+    /// before it continues and may lose acknowledged writes. With 0, `sync-replication yes` waits forever,
+    /// and
+    /// `auto` for two node timeouts and 10 seconds. Skein only.
     integer<&S::sync_recovery_timeout>("sync-recovery-timeout", "0", 0, kLongMax),
-    /// With `sync-replication yes`, counts a primary as sick, so that a replica replaces it, when a script
-    /// has
-    /// run for this many milliseconds; 0 never does. Skein only.
+    /// Counts a synchronous primary as sick, so that a replica replaces it, when a script has run for this
+    /// many milliseconds; 0 never does. Skein only.
     integer<&S::sync_script_timeout>("sync-script-timeout", "0", 0, kLongMax),
-    /// With `sync-replication yes` and `appendfsync always`, also fsyncs the seal file before acknowledging
+    /// With synchronous replication and `appendfsync always`, also fsyncs the seal file before acknowledging
     /// writes, so that a shard can restart after a power loss without all of its nodes. With `no`, only a
     /// clean shutdown writes the seal. Skein only.
     boolean<&S::sync_seal_writes>("sync-seal-writes", "yes"),

@@ -86,7 +86,7 @@ Safeguards safeguards_of(const Settings& settings, bool is_in_group) {
   if (!settings.cluster_enabled && !is_in_group) return {.storage = storage_of(settings)};
   return {.kind = settings.cluster_enabled ? Safeguards::Kind::kCluster : Safeguards::Kind::kGroup,
           .storage = storage_of(settings),
-          .is_synchronous = settings.sync_replication,
+          .is_synchronous = settings.sync_replication == SyncMode::kYes,
           .needs_replica = settings.min_sync_replicas > 0,
           .replicas_vote = settings.cluster_quorum == ClusterQuorum::kNodes,
           .is_cache = settings.cluster_replace_by_hostname};

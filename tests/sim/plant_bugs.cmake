@@ -483,8 +483,8 @@ plant(cluster/node/sync/commit_tracker.cc
   [=[found->pace.reports_progress()]=]
   [=[(found->pace.reports_progress() || sim::has_stall_bug("hurry_older_release"))]=])
 plant(cluster/node/sync/in_sync_set.cc
-  [=[return !is_last_remote && remaining >= settings_.min_sync_replicas;]=]
-  [=[return (!is_last_remote || sim::has_stall_bug("hurry_last_remote")) && (remaining >= settings_.min_sync_replicas || sim::has_stall_bug("hurry_required"));]=])
+  [=[return !is_last_remote && remaining >= settings_.min_replicas_in_sync();]=]
+  [=[return (!is_last_remote || sim::has_stall_bug("hurry_last_remote")) && (remaining >= settings_.min_replicas_in_sync() || sim::has_stall_bug("hurry_required"));]=])
 plant(cluster/node/sync/in_sync_set.cc
   [=[tracker_.is_stalled(other.incarnation, stall_limit() / 2)]=]
   [=[(tracker_.is_stalled(other.incarnation, stall_limit() / 2) && !sim::has_stall_bug("rely_on_stalled_member"))]=])

@@ -12,6 +12,7 @@
 #include <skein/base/failback_mode.h>
 #include <skein/base/redis_version.h>
 #include <skein/base/server_address.h>
+#include <skein/base/sync_mode.h>
 #include <skein/base/time.h>
 
 #include <algorithm>
@@ -381,7 +382,7 @@ struct ClusterSettings {
   std::string availability_zone;
   std::string cluster_host_name;
   bool cluster_replica_exchange{};
-  bool sync_replication{};
+  SyncMode sync_replication{};
   ClusterQuorum cluster_quorum{};
   int min_sync_replicas{};
   milliseconds sync_recovery_timeout{};
@@ -419,6 +420,9 @@ struct ClusterSettings {
   [[nodiscard]] bool has_group_name() const { return !group_name.empty(); }
   // Returns whether the node has a bus port and a nodes.conf. Only `cluster_enabled` gives it slots.
   [[nodiscard]] bool is_on_bus() const { return cluster_enabled || has_group_name(); }
+  [[nodiscard]] bool may_replicate_synchronously() const {
+    return is_on_bus() && sync_replication != SyncMode::kNo;
+  }
   // Returns whether the cluster protocol chooses the node's role, instead of `replicaof`.
   [[nodiscard]] bool bus_decides_role() const { return cluster_enabled || follows_group; }
 };

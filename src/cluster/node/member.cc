@@ -112,6 +112,7 @@ void Member::find_members(Now now) {
 // A manual failover times out before the election can use it. Voluntary moves follow, so that they see a
 // failover that has just begun.
 void Member::advance_failovers(Now now) {
+  if (records.is_in_use()) sync_exits.on_tick(now);
   write_lease.renew_lease(now);
   primary_handover.update(now);
   manual_failover.update(now);
@@ -141,6 +142,7 @@ void Member::retry_sync_requests(Now now) {
   in_sync.report_to_replicas();
   following.replace_silent_link(now.mono);
   vote_release.on_tick();
+  guarantees.on_tick(now.mono);
   proposals.on_tick(now);
   read_lease.on_tick(now);
   if (shared_.ticks % 10 != 0) return;
@@ -222,6 +224,7 @@ void Member::settle_record(Now now) {
   seal.update();
   proposals.update(now);
   quorum.update();
+  policy.update();
   if (quorum.is_retired()) records.drop_unused_claims();
 
   // Take the role that the record gives this node, or propose to replace its primary.

@@ -29,6 +29,7 @@
 #include "failover/role_checker.h"
 #include "failover/shard_watch.h"
 #include "failover/state_tracker.h"
+#include "failover/sync_exits.h"
 #include "failover/sync_source.h"
 #include "failover/write_lease.h"
 #include "group_membership.h"
@@ -78,10 +79,12 @@
 #include "state/record_votes.h"
 #include "state/recovery_log.h"
 #include "state/sync_messages.h"
+#include "state/sync_policy.h"
 #include "state/versions.h"
 #include "state/views.h"
 #include "state/vote_release.h"
 #include "sync/candidates.h"
+#include "sync/guarantee_watch.h"
 #include "sync/path_check.h"
 #include "sync/path_probes.h"
 #include "sync/port_check.h"
@@ -138,8 +141,9 @@ class Member final : private KnowledgeOwner, public Part {
   ShardRecords records{owned, {data_origin, reports}};
   OwnSeal seal{owned, {records}};
   RecordVotes record_votes{owned, {records, reports}};
-  SyncMessages sync_messages{owned, {mf_state, record_votes, records, reports, seal}};
   NodeQuorum quorum{owned, {records, reports}};
+  SyncPolicy policy{owned, {mf_state, quorum, records, reports}};
+  SyncMessages sync_messages{owned, {mf_state, record_votes, records, reports, seal, policy}};
   VoteRelease vote_release{owned, {records, reports}};
   OwnClaim own_claim{owned, {records}};
   Versions versions{owned, {records}};
@@ -156,8 +160,8 @@ class Member final : private KnowledgeOwner, public Part {
   Heartbeats heartbeats{owned,
                         {bans, guard_state, open_slots, open_votes, own_address, mf_state, records, marks,
                          datasets, sync_messages, vote_release}};
-  ShardWatch shard_watch{owned, {heartbeats, records, reports}};
-  Proposals proposals{owned, {heartbeats, records, quorum, record_votes, reports, vote_release}};
+  ShardWatch shard_watch{owned, {heartbeats, records, reports, policy}};
+  Proposals proposals{owned, {heartbeats, records, quorum, record_votes, reports, vote_release, policy}};
   LeaseGrants lease_grants{owned, {records, record_votes, reports}};
   PortCheck port_check{owned, {proposals, records, reports}};
   PathCheck path_check{owned, {proposals, records, reports}};
@@ -166,7 +170,8 @@ class Member final : private KnowledgeOwner, public Part {
                                {decisions, path_check, port_check, proposals, quorum, records, reports}};
   InSyncSet in_sync{owned,
                     {mf_state, proposals, records, marks, lease_grants, own_claim, quorum, data_origin,
-                     reports, seal, sickness_watch, path_check}};
+                     reports, seal, sickness_watch, path_check, policy}};
+  GuaranteeWatch guarantees{owned, {in_sync, policy, records, reports}};
   ReadLease read_lease{owned, {lease_grants, heartbeats, in_sync, mf_state, records, record_votes, reports}};
   PubSubRelay messages{owned, {heartbeats, mf_state}};
   SettingsExchange settings_exchange{owned, {heartbeats}};
@@ -188,17 +193,21 @@ class Member final : private KnowledgeOwner, public Part {
   StateTracker service{owned, {guard_state, in_sync, versions, quorum}};
   Roles roles{owned, {elections, unverified, moves, news, open_slots, owners, mf_state, guard_state}};
   Candidates candidates{owned,
-                        {bans, data_origin, guard_state, moves, own_claim, records, reports, seal, versions}};
+                        {bans, data_origin, guard_state, moves, own_claim, records, reports, seal, versions,
+                         policy}};
   RoleAlignment role_alignment{owned, {candidates, decisions, elections, mf_state, owners, records, roles}};
   Succession succession{owned,
                         {decisions, mf_state, proposals, records, own_claim, quorum, candidates, data_origin,
-                         reports, seal, sickness_watch}};
-  SyncReport sync_report{owned,
-                         {decisions, in_sync, read_lease, proposals, records, succession, quorum, candidates,
-                          reports, seal, vote_release, path_check}};
+                         reports, seal, sickness_watch, policy}};
   WriteLease write_lease{owned,
                          {bus_links, guard_state, confirmations, decisions, epochs, heartbeats, role_checker,
                           service, mf_state, records}};
+  SyncExits sync_exits{owned,
+                       {confirmations, datasets, decisions, mf_state, policy, proposals, records, reports,
+                        write_lease}};
+  SyncReport sync_report{owned,
+                         {decisions, in_sync, read_lease, proposals, records, succession, quorum, candidates,
+                          reports, seal, vote_release, path_check, policy, sync_exits, guarantees}};
   Claims claims{owned,
                 {guard_state, epochs, heartbeats, moves, owners, roles, mf_state, write_lease, marks, records,
                  guard}};
@@ -233,10 +242,10 @@ class Member final : private KnowledgeOwner, public Part {
                                   bus_links}};
   PrimaryHandover primary_handover{owned,
                                    {datasets, decisions, guard, guard_state, heartbeats, in_sync, mf_state,
-                                    roles, write_lease, reports}};
+                                    roles, write_lease, reports, policy}};
   FailoverCommand failover_command{owned,
                                    {datasets, decisions, elections, epochs, guard, guard_state, in_sync,
-                                    manual_failover, mf_state, own_claim, promotion, records}};
+                                    manual_failover, mf_state, own_claim, promotion, records, sync_exits}};
   Failback failback{owned, {decisions, heartbeats, mf_state, manual_failover, records, reports}};
   Forgetting forgetting{owned, {bans, decisions, heartbeats, discovery, removal, quorum, records}};
   Departure departure{owned,

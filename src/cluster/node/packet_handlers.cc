@@ -42,6 +42,7 @@ void Member::register_packet_handlers() {
   packets.on(kAnswer, write_lease, &WriteLease::note_answer);
   packets.on(kAnswer, sync_messages, &SyncMessages::on_answer);
   packets.on(kAnswer, quorum, &NodeQuorum::on_answer);
+  packets.on(kAnswer, policy, &SyncPolicy::on_answer);
   packets.on(kAnswer, guard, &RestartGuard::on_answer);
   packets.on(kAnswer, open_votes, &OpenVotes::on_answer);
   packets.on(kAnswer, role_checker, &RoleChecker::on_answer);

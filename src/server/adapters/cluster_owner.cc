@@ -115,6 +115,7 @@ class ClusterAdapter final : public Adapter<ClusterOwner> {
     if (const auto& former = node_->replication.dataset().history().former)
       facts.former_replication_id = former->id;
     facts.stamp = stamp;
+    facts.may_diverge = may_diverge(node_->config.settings());
     facts.is_placed_file = node_->loaded_files.is_placed() && !node_->loaded_files.has_changed();
     facts.has_outdated_file = node_->sync_file.has_outdated_data();
     facts.is_replicating = node_->replication.follows_primary();

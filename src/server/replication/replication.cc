@@ -19,6 +19,7 @@ namespace {
 
 // How long the log keeps more of the stream for replicas that are about to reconnect.
 constexpr seconds kReserveTime{10};
+constexpr std::size_t kReconnectBytes = std::size_t{64} << 20;
 
 // Returns the metadata of a file or full sync whose data ends at `offset` of the stream `id`.
 StoredPosition stored_position(const ReplicationId& id, ReplOffset offset, const RdbFacts& facts) {
@@ -136,6 +137,12 @@ void Replication::follow_id_grant() {
   // A synchronous primary needs every write to advance its version, even before its first replica connects.
   const auto decoded = VersionedId::decode(history_.id);
   if (is_renamed && decoded && decoded->generation.is_synchronous()) log_.open();
+  // The ID changes when synchronous replication is turned on or off. A replica that lags by more than the
+  // backlog must not need a full sync for that.
+  if (is_renamed && replicas_.count() > 0) {
+    kept_ = KeptBacklog{log_.memory() + kReconnectBytes, read_boot_clock() + kReserveTime};
+    log_.set_reserve(kept_->bytes);
+  }
   if (is_renamed) replicas_.disconnect_all("the replication ID changed");
   on_replicas_changed();
 }
@@ -147,19 +154,18 @@ void Replication::expect_reconnects() {
 }
 
 void Replication::update_reserve() {
-  constexpr std::size_t kReconnectBytes = std::size_t{64} << 20;
   const ShardPeers peers = shard_peers();
   // A primary notices a closed replication link before the cluster bus shows anything.
   const std::size_t unlinked = follows_primary() ? 0 : peers.count - std::min(peers.count, replicas_.count());
   std::size_t absent = std::max(peers.absent, unlinked);
-  if (restored_) {
+  if (kept_) {
     const bool are_all_back = absent == 0 && (follows_primary() ? is_link_up() : replicas_.count() > 0);
-    if (are_all_back || read_boot_clock() > restored_->until) restored_.reset();
+    if (are_all_back || read_boot_clock() > kept_->until) kept_.reset();
   }
   if (absent > 0 && !parts_.config.is_default(directive("repl-backlog-size"))) absent = 0;
   const std::size_t used = absent > 0 ? allocated_bytes() : 0;
   const std::size_t bytes = reserve_.update(absent, log_.end(), used - std::min(used, log_.memory()));
-  log_.set_reserve(std::max({bytes, reserve_until_ ? kReconnectBytes : 0, restored_ ? restored_->bytes : 0}));
+  log_.set_reserve(std::max({bytes, reserve_until_ ? kReconnectBytes : 0, kept_ ? kept_->bytes : 0}));
 }
 
 void Replication::keep_uncommitted() {
@@ -244,7 +250,7 @@ bool Replication::restore(const SavedBacklog& saved) {
   // The shard's other nodes may still be booting or loading their files.
   constexpr std::chrono::minutes kLongestStart{10};
   if (!restore_backlog(saved, history_, log_)) return false;
-  restored_ = RestoredBacklog{saved.bytes.size(), read_boot_clock() + kLongestStart};
+  kept_ = KeptBacklog{saved.bytes.size(), read_boot_clock() + kLongestStart};
   return true;
 }
 

@@ -90,9 +90,10 @@ void Fingerprints::hash_settings() {
   own_.client_ports = parts_.config->port != 0 ? Fingerprint::kPlaintext : Fingerprint::kOnlyTls;
   for (std::size_t i = 0; i < kSafetyDirectives.size(); ++i) {
     const auto& [name, concerns_data] = kSafetyDirectives[i];
-    own_.directives[i] = concerns_data && parts_.config->cluster_witness
-                             ? 0
-                             : fingerprint_of(parts_.config.text(name).value());
+    const std::string value = parts_.config.text(name).value();
+    // `sync-replication auto` and `no` may be mixed. kSyncNotActive reports it if that has a cost.
+    own_.directives[i] =
+        concerns_data && parts_.config->cluster_witness ? 0 : fingerprint_of(value == "auto" ? "no" : value);
   }
 }
 

@@ -132,7 +132,9 @@ void MigrationCheck::check_replicas(bool is_export, CheckReport& report) const {
   // A synchronous source waits only for its in-sync set, from which the disconnected replica will be removed.
   const std::string_view text =
       "A replica of this node is not connected to it. See CLUSTER DOCTOR on that replica";
-  is_export&& parts_.settings.sync_replication ? add_warning(text, report) : add_problem(text, report);
+  const ClusterNode& node = parts_.role.cluster().node();
+  const bool is_synchronous = node.sync.shard_record(topology.self().id) != nullptr;
+  is_export&& is_synchronous ? add_warning(text, report) : add_problem(text, report);
 }
 
 void MigrationCheck::check_either_end(bool is_export, const NodeId& other, const SlotBitmap& slots,

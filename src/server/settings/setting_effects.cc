@@ -136,7 +136,7 @@ Result<void> SettingEffects::apply(const Directive& directive, const SettingsCha
     case SettingAction::kOldestPeer: return parts_.replication.replicas().judge_oldest_peer();
     case SettingAction::kWatchdog: parts_.tuning.apply_watchdog(); break;
     case SettingAction::kSyncReplication:
-      if (parts_.config->sync_replication && !parts_.config->is_on_bus())
+      if (parts_.config->sync_replication == SyncMode::kYes && !parts_.config->is_on_bus())
         return Error(std::string(kSyncNeedsCluster));
       break;
     case SettingAction::kBusSecret:

@@ -47,7 +47,7 @@ std::uint64_t megabytes(std::uint64_t bytes) { return bytes / (1024 * 1024); }
 // for a large file. Returns such a reference, for another thread to close.
 Descriptor pin_if_large(const std::string& path) {
   constexpr off_t kLargeFile = 32L * 1024 * 1024;
-  struct stat file {};
+  struct stat file{};
   if (::stat(path.c_str(), &file) != 0 || file.st_size < kLargeFile) return {};
   return Descriptor(open_retrying(path, O_PATH));
 }
@@ -355,7 +355,7 @@ void Snapshots::on_cron(MonoTime now) {
     (void)save_in_background();
   } else if (scheduled_) {
     scheduled_ = !save_in_background();
-  } else if (!last_ok_ && config_->sync_replication && config_->stop_writes_on_bgsave_error &&
+  } else if (!last_ok_ && config_->may_replicate_synchronously() && config_->stop_writes_on_bgsave_error &&
              !config_->save.empty()) {
     // The node stays out of the in-sync set until a save succeeds, and the next save point may be an hour
     // away.

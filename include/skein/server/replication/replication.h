@@ -211,12 +211,13 @@ class Replication final : public ReplicationActions,
   Random random_;
   History history_;
   std::optional<MonoTime> reserve_until_;
-  // The log keeps the size of a restored backlog until the shard's other nodes are back, or until this time.
-  struct RestoredBacklog {
+  // After a start with a saved backlog, or a change of the replication ID, the log keeps this many bytes
+  // until the shard's other nodes are back, or until this time.
+  struct KeptBacklog {
     std::size_t bytes = 0;
     MonoTime until;
   };
-  std::optional<RestoredBacklog> restored_;
+  std::optional<KeptBacklog> kept_;
   StreamReserve reserve_;
   // Whether the ID was held and keys could expire, as of the last follow_id_grant().
   std::pair<bool, bool> applied_hold_{false, true};

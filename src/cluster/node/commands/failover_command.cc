@@ -25,7 +25,8 @@ Result<void> FailoverCommand::failover(Args options, Now now) {
   if (takeover && self().is_primary() && uses_.guard.stop_waiting(now)) return {};
   if (self().is_primary()) return refusal("You should send CLUSTER FAILOVER to a replica");
   if (self().primary.is_none()) return refusal("I'm a replica but my master is unknown to me");
-  if (force && !takeover && uses_.records.is_synchronous() && !uses_.records.is_member()) {
+  const bool ends_series = force && !takeover && uses_.records.is_synchronous() && !uses_.records.is_member();
+  if (ends_series && !uses_.exits.allows_force()) {
     return refusal(
         "This replica is not in the in-sync set and may lack acknowledged writes. Use a replica that is in sync, or CLUSTER FAILOVER TAKEOVER to accept the loss");
   }
@@ -48,6 +49,8 @@ Result<void> FailoverCommand::failover(Args options, Now now) {
     take_over(now);
   } else if (force) {
     uses_.decisions.decide(EventLevel::kWarning, "kForced", "Forced failover user request accepted.", now);
+    if (ends_series)
+      uses_.exits.end_series("CLUSTER FAILOVER FORCE was sent to a replica that is not in sync", now);
     uses_.mf_state.bid().force(now.mono);
     uses_.elections.run_election(now);
   } else {

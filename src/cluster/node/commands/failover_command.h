@@ -4,6 +4,7 @@
 #include "elections/elections.h"
 #include "failover/manual_failover.h"
 #include "failover/promotion.h"
+#include "failover/sync_exits.h"
 #include "restart_guard/restart_guard.h"
 #include "state/datasets.h"
 #include "state/decisions.h"
@@ -32,6 +33,7 @@ class FailoverCommand final : public Part {
     const OwnClaim& own_claim;
     Promotion& promotion;
     ShardRecords& records;
+    SyncExits& exits;
   };
   FailoverCommand(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

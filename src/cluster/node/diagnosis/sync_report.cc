@@ -38,6 +38,7 @@ std::string_view problem_name(InSyncSet::Problem problem) {
     case InSyncSet::Problem::kNone: return kInSyncState;
     case InSyncSet::Problem::kForgotten: return "forgotten";
     case InSyncSet::Problem::kRestarted: return "restarted";
+    case InSyncSet::Problem::kUnsuitable: return "asynchronous";
     case InSyncSet::Problem::kDown: return "down";
     case InSyncSet::Problem::kDisconnected: return "disconnected";
     case InSyncSet::Problem::kStalled: return kStalledState;
@@ -80,6 +81,8 @@ std::string_view SyncReport::state_of(const NodeId& replica) const {
     return problem_name(uses_.in_sync.problem_of(*member));
   if (conditions_.is_unreachable(replica)) return "down";
   if (announced(topology_.find(replica)).is_redis_or_valkey()) return "unsupported";
+  if (uses_.policy.find_unsuitability(topology_.find(replica)))
+    return problem_name(InSyncSet::Problem::kUnsuitable);
   if (replica == self().id && data_.has_diverged) return "diverged";
   if (uses_.reports.sickness_of(replica) == insync::Sickness::kSlow) return "slow";
   if (!records.leads()) return "out-of-sync";
@@ -100,10 +103,10 @@ bool SyncReport::is_outside_set(NodeIndex replica) const {
 
 std::vector<NodeId> SyncReport::find_unready_nodes() const {
   std::vector<NodeId> unready;
+  if (uses_.policy.is_automatic()) return unready;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     const PeerReports::Peer& peer = uses_.reports.peer(node.id);
-    const bool is_off =
-        index == kSelf ? !settings_.sync_replication : peer.status && !peer.status->is_enabled;
+    const bool is_off = index == kSelf ? !settings_.requires_sync() : peer.status && !peer.status->is_enabled;
     if (!node.has_failed() &&
         ((is_off && uses_.quorum.record() == nullptr) || announced(index).is_redis_or_valkey()))
       unready.push_back(node.id);
@@ -114,8 +117,12 @@ std::vector<NodeId> SyncReport::find_unready_nodes() const {
 SyncInfo SyncReport::info() const {
   const ShardRecords& records = uses_.records;
   const insync::Record* record = records.record();
-  if (record == nullptr && !settings_.sync_replication) return {};
-  SyncInfo info{.state = SyncInfo::State::kPending, .unready_nodes = find_unready_nodes().size()};
+  SyncInfo info{.guarantee = uses_.guarantees.of_shard(kSelf, shared_.last_tick),
+                .possible_losses = uses_.exits.ended_series() + uses_.succession.timed_out_recoveries()};
+  if (record == nullptr && !settings_.requires_sync() && info.guarantee.state != insync::Guarantee::kStarting)
+    return info;
+  info.state = SyncInfo::State::kPending;
+  info.unready_nodes = find_unready_nodes().size();
   info.health = describe(uses_.reports.own().sickness).name;
   if (record == nullptr) return info;
   if (record->id.number > 0)
@@ -129,7 +136,8 @@ SyncInfo SyncReport::info() const {
   info.seal_state = uses_.seal.load_error().empty() ? uses_.seal.machine().state_name() : "unreadable";
   info.replicas_in_sync = uses_.in_sync.count_replicas_in_sync();
   info.stalls = uses_.in_sync.stalls();
-  info.awaits_membership = self().is_replica() && !records.is_member();
+  info.awaits_membership =
+      self().is_replica() && !records.is_member() && !uses_.policy.find_unsuitability(kSelf);
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (index != primary && !records.is_in_shard(node.id) && (primary.is_none() || node.primary != primary))
       return;
@@ -366,7 +374,7 @@ void SyncReport::check_replicas(Findings& found) const {
 
 void SyncReport::check_activation(Findings& found) const {
   const insync::Record* record = uses_.records.record();
-  if (record == nullptr && !settings_.sync_replication) return;
+  if (uses_.policy.is_automatic() || (record == nullptr && !settings_.requires_sync())) return;
   const bool holds = record != nullptr && record->id.number > 0;
   if (const auto unready = find_unready_nodes(); !unready.empty()) {
     found.push_back(

@@ -3,11 +3,14 @@
 
 #include <skein/doctor/finding.h>
 
+#include "failover/sync_exits.h"
 #include "state/node_quorum.h"
 #include "state/own_seal.h"
 #include "state/peer_reports.h"
+#include "state/sync_policy.h"
 #include "state/vote_release.h"
 #include "sync/candidates.h"
+#include "sync/guarantee_watch.h"
 #include "sync/in_sync_set.h"
 #include "sync/read_lease.h"
 #include "sync/succession.h"
@@ -29,6 +32,9 @@ class SyncReport final : public Part {
     const OwnSeal& seal;
     const VoteRelease& vote_release;
     const PathCheck& path_check;
+    const SyncPolicy& policy;
+    const SyncExits& exits;
+    const GuaranteeWatch& guarantees;
   };
   SyncReport(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -37,7 +37,8 @@ bool Confirmations::can_be_confirmed() {
 }
 
 void Confirmations::ask_to_be_confirmed(Now now) {
-  if (!lease_.wants_votes(now.mono) || uses_.mf_state.is_yielding() || uses_.guard_state.is_silent())
+  if ((!lease_.wants_votes(now.mono) && !is_requested_) || uses_.mf_state.is_yielding() ||
+      uses_.guard_state.is_silent())
     return confirmation_.stop();
   // A round lasts from when its requests can leave, or a slow disk would let every round expire first.
   if (confirmation_.round() && !outbox_.is_saved(round_barrier_))
@@ -50,9 +51,10 @@ void Confirmations::ask_to_be_confirmed(Now now) {
     confirmation_.begin_round(voter_.current_epoch, settings_.node_timeout, now.mono);
     uses_.decisions.decide(
         EventLevel::kNotice, "kAskToStay",
-        fmt::format(
-            "The result of an election before epoch {} is unknown: requesting votes to confirm that this node is still the primary",
-            voter_.current_epoch.value),
+        fmt::format("{}: requesting votes to confirm that this node is still the primary",
+                    is_requested_ ? "Most of the nodes that vote on this shard's in-sync set are lost"
+                                  : fmt::format("The result of an election before epoch {} is unknown",
+                                                voter_.current_epoch.value)),
         now);
   }
   each_other([&](NodeIndex index) {
@@ -115,6 +117,8 @@ void Confirmations::on_confirmation(const Arrival& arrival) {
   confirmation_.stop();
   uses_.epochs.take_confirmed_epoch(epoch);
   lease_.on_confirmed(heard_since, now);
+  confirmed_at_ = now;
+  is_requested_ = false;
   uses_.decisions.decide(
       EventLevel::kNotice, "kStays",
       fmt::format("A majority has confirmed in epoch {} that this node is still the primary", epoch.value),

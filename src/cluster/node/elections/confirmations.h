@@ -33,6 +33,10 @@ class Confirmations final : public Part {
   void on_confirmation_request(const Arrival& arrival);  // AUTH_REQUEST of a primary
   void on_confirmation(const Arrival& arrival);          // AUTH_ACK for one
   [[nodiscard]] bool is_overruled(const Arrival& arrival) const;
+  // Makes this primary ask for a confirmation although it may hold its write lease (rule A5).
+  void set_requested(bool is_requested) { is_requested_ = is_requested; }
+  // Returns when a majority last confirmed this node.
+  [[nodiscard]] MonoTime confirmed_at() const { return confirmed_at_; }
 
  private:
   [[nodiscard]] std::uint64_t place_among_voters();
@@ -41,6 +45,8 @@ class Confirmations final : public Part {
   const Uses uses_;
   Election confirmation_;
   std::uint64_t round_barrier_ = 0;
+  bool is_requested_ = false;
+  MonoTime confirmed_at_{};
 };
 
 }  // namespace skein::member

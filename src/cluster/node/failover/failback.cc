@@ -47,7 +47,7 @@ void Failback::remember_replacement(MonoTime now) {
   const insync::ShardId shard = *restarted_in_;
   restarted_in_.reset();
   const insync::Record* record = uses_.records.record();
-  if (!settings_.sync_replication || self().primary.is_none() || record == nullptr ||
+  if (settings_.sync_replication == SyncMode::kNo || self().primary.is_none() || record == nullptr ||
       record->id.shard != shard)
     return;
   handed_over_to_ = topology_.node(self().primary).id;

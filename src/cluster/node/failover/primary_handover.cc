@@ -62,8 +62,10 @@ void PrimaryHandover::send_paused(MonoTime now) {
 
 void PrimaryHandover::on_data(Now now) {
   // Replies that are still held at the failover would be lost, so the replica is told only after their
-  // commit.
-  if (!uses_.in_sync.has_pending_commits() && uses_.mf_state.yield().on_data()) send_paused(now.mono);
+  // commit. A Redis replica asks for votes only once, so the voters must know if the shard has turned off.
+  if (!uses_.in_sync.has_pending_commits() && !uses_.policy.is_turning_off() &&
+      uses_.mf_state.yield().on_data())
+    send_paused(now.mono);
   update(now);
 }
 

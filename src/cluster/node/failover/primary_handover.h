@@ -12,6 +12,7 @@
 #include "state/manual_failover_state.h"
 #include "state/member_part.h"
 #include "state/peer_reports.h"
+#include "state/sync_policy.h"
 #include "sync/in_sync_set.h"
 
 namespace skein::member {
@@ -29,6 +30,7 @@ class PrimaryHandover final : public Part {
     Roles& roles;
     WriteLease& write_lease;
     const PeerReports& reports;
+    const SyncPolicy& policy;
   };
   PrimaryHandover(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -44,6 +44,9 @@ void Promotion::replace_primary(std::optional<Epoch> epoch, Now now) {
     uses_.epochs.take_won_epoch(*epoch);
     // A majority has just elected this node, so it skips the rejoin delay that follows a minority partition.
     uses_.service.forget_minority();
+    // The old primary may have begun a series that no other node knows. It must not replace this node later.
+    if (!settings_.requires_sync() && !uses_.records.is_synchronous() && uses_.records.newest() != nullptr)
+      uses_.records.begin_series(false);
   }
   uses_.owners.take_slots(slots);
   streamed.arrived().for_each([&](Slot slot) {

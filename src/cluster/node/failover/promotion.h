@@ -34,7 +34,7 @@ class Promotion final : public Part {
     ManualFailoverState& mf_state;
     MarkStore& marks;
     OwnClaim& own_claim;
-    const ShardRecords& records;
+    ShardRecords& records;
   };
   Promotion(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

@@ -31,7 +31,7 @@ ShardPeers ShardWatch::peers() const {
   ShardPeers found;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (!is_peer(index)) return;
-    if (uses_.records.is_synchronous()) {
+    if (uses_.records.is_synchronous() && !uses_.policy.find_unsuitability(index)) {
       ++found.count;
       if (is_absent(index)) ++found.absent;
     }

@@ -11,6 +11,7 @@
 #include "state/member_part.h"
 #include "state/peer_reports.h"
 #include "state/shard_records.h"
+#include "state/sync_policy.h"
 
 namespace skein::member {
 
@@ -20,6 +21,7 @@ class ShardWatch final : public Part {
     Heartbeats& heartbeats;
     const ShardRecords& records;
     const PeerReports& reports;
+    const SyncPolicy& policy;
   };
   ShardWatch(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 

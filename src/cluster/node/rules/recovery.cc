@@ -87,6 +87,7 @@ struct Recovery::Survey {
       // All nodes of a synchronous shard choose for themselves, so they must use the same ranking.
       if (situation.is_synchronous && has_unversioned_data(copy)) uses_versions = false;
       if (copy.is_owner) owner_has_data = copy.has_data;
+      if (copy.is_owner && copy.state == CopyState::kLoaded) has_loaded_owner = true;
       if (copy.is_member && copy.has_reported) has_restarted_member = true;
       if (copy.is_synced && copy.has_data && copy.state == CopyState::kLoaded) has_synced_replica = true;
     }
@@ -131,6 +132,7 @@ struct Recovery::Survey {
   Situation situation;
   bool uses_versions = true;
   bool owner_has_data = false;
+  bool has_loaded_owner = false;
   bool has_restarted_member = false;
   bool has_synced_replica = false;
   bool has_proof = false;
@@ -149,6 +151,7 @@ void Recovery::exclude_stall(MonoTime now) {
   if (stall <= nanoseconds{0}) return;
   begun_ += stall;
   held_at_ += stall;
+  majority_since_ += stall;
   if (data_seen_at_ != MonoTime{}) data_seen_at_ += stall;
   for (auto& [node, presence] : presence_) presence.until += stall;
   stall_ends_ = now + milliseconds{500};
@@ -187,6 +190,7 @@ const RecoveryDecision& Recovery::update(const Situation& situation, std::span<c
 
   if (!situation.is_synchronous && (!situation.has_majority || !survey.winner->is_owner))
     held_at_ = situation.now;
+  if (!situation.has_majority) majority_since_ = situation.now;
   if (!situation.has_majority || survey.winner->is_owner) outdated_since_ = situation.now;
   // A copy that has reported data and then fallen silent gets the whole wait again, and this node may be the
   // one that is partitioned.
@@ -199,7 +203,7 @@ const RecoveryDecision& Recovery::update(const Situation& situation, std::span<c
     if (survey.is_undecided(copy) && !await_copy(survey, copy)) decision_.skipped = copy.node;
   }
   // R5: the winner is a node that answers. R6: a member that has never reported is skipped only with proof or
-  // after sync-recovery-timeout.
+  // after a timeout.
   SKEIN_ASSERT(survey.winner->state != CopyState::kSilent);
   SKEIN_ASSERT(decision_.wait != RecoveryWait::kNone || decision_.has_proof || decision_.drops_members ||
                std::ranges::none_of(copies, [](const ShardCopy& copy) {
@@ -238,12 +242,21 @@ bool Recovery::await_copy(const Survey& survey, const ShardCopy& copy) {
          await_silent_node(survey, copy);
 }
 
-// Rule 10 of synchronous replication: this member may be the only node with every acknowledged write.
+// Rule 10 of synchronous replication: this member may be the only node with every acknowledged write. Rule A4
+// limits the wait wherever Redis would serve: once the primary is back, or if data of any age may be
+// promoted.
 bool Recovery::await_unproven_member(const Survey& survey, const ShardCopy& copy) {
-  const milliseconds timeout = std::max(survey.situation.member_timeout, kShortWait);
-  const bool may_give_up = survey.situation.member_timeout > milliseconds{0} && survey.has_restarted_member;
-  if (!await(RecoveryWait::kMember, copy, last_present(copy),
-             may_give_up ? std::optional(timeout) : std::nullopt)) {
+  const Situation& situation = survey.situation;
+  MonoTime since = last_present(copy);
+  std::optional<milliseconds> limit;
+  if (situation.member_timeout > milliseconds{0} && survey.has_restarted_member) {
+    limit = std::max(situation.member_timeout, kShortWait);
+  } else if (situation.is_automatic &&
+             (survey.has_loaded_owner || (situation.allows_any_age && survey.has_restarted_member))) {
+    limit = long_wait(situation.node_timeout);
+    since = std::max(since, majority_since_);
+  }
+  if (!await(RecoveryWait::kMember, copy, since, limit)) {
     decision_.drops_members = true;
     return false;
   }

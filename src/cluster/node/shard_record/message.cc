@@ -46,11 +46,15 @@ auto fields_of(Struct& s) {
   if constexpr (std::is_same_v<T, HealthReport>)
     return std::tie(s.sickness, s.is_stopping, s.asks_probe, s.probed, s.was_port_open, s.finds_slow,
                     s.keeps_vote, kPresent, s.links);
+  if constexpr (std::is_same_v<T, GuaranteeStatus>) return std::tie(s.state, s.node);
+  if constexpr (std::is_same_v<T, AutoReport>)
+    return std::tie(s.is_auto, s.may_diverge, s.is_streaming, s.finds_far, s.is_placed, s.is_empty,
+                    s.guarantee);
   if constexpr (std::is_same_v<T, PeerStatus>)
     return std::tie(s.incarnation, s.is_enabled, s.is_leaving, s.own, s.yours, s.candidacy);
   if constexpr (std::is_same_v<T, Message>)
     return std::tie(s.status, s.own_record, s.your_record, s.request, s.vote, s.seal, s.version, kPresent,
-                    s.lease, kPresent, s.health);
+                    s.lease, kPresent, s.health, s.automatic);
   if constexpr (requires { s.second; }) return std::tie(s.first, s.second);
 }
 
@@ -164,6 +168,7 @@ bool read_field(FieldReader& text, T& value) {
     while (ok && value.size() < number) ok = read_field(text, value.emplace_back());
     return ok;
   } else {
+    if (std::is_same_v<T, AutoReport> && text.empty()) return true;  // The sender runs release 0.4.0.
     bool ok = std::apply([&](auto&... field) { return (read_field(text, field) && ...); }, fields_of(value));
     if constexpr (requires { value.claim; }) ok = ok && (!text.has_claims || read_field(text, value.claim));
     if constexpr (requires { is_valid(value); }) ok = ok && is_valid(value);

@@ -37,6 +37,7 @@ class ManualFailoverState final : public Part {
   [[nodiscard]] bool may_elect() const { return bid_.may_elect(); }
   [[nodiscard]] bool is_paused_towards(NodeIndex to) const { return yield_.is_paused_towards(to); }
   [[nodiscard]] bool is_yielding() const { return yield_.is_under_way() || !successor_.is_none(); }
+  [[nodiscard]] bool yields_to(NodeIndex replica) const { return yield_.replica() == replica; }
   // Returns whether the replica in this primary's latest manual failover has requested votes.
   [[nodiscard]] bool has_asked_for_votes() const { return yield_.has_asked(); }
   // Returns the epoch in which this primary agreed to the manual failover in progress, if there is one. The

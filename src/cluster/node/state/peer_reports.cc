@@ -55,7 +55,7 @@ insync::HealthReport PeerReports::health_for(const Peer& receiver) const {
   return report;
 }
 
-void PeerReports::store(const NodeId& node, const insync::Message& message) {
+void PeerReports::store(const NodeId& node, const insync::Message& message, MonoTime now) {
   Peer& sender = peer(node);
   const auto as_acceptor = [](const insync::PeerStatus& one) {
     return std::tie(one.incarnation, one.yours.shard, one.is_leaving);
@@ -68,7 +68,9 @@ void PeerReports::store(const NodeId& node, const insync::Message& message) {
       sickness_of(node) == insync::Sickness::kNone)
     save_lazily();
   sender.status = message.status;
+  sender.reported_at = now;
   sender.health = message.health;
+  sender.automatic = message.automatic;
   sender.lease = message.lease;
   sender.vote = message.vote;
   sender.seal = message.seal;

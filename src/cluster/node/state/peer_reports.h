@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <string>
 
 #include <skein/cluster/node/shard_record/message.h>
 
@@ -20,14 +21,21 @@ class PeerReports final : public Part {
     std::optional<insync::Candidacy> candidacy;
     insync::VersionReport version;
     insync::Sickness sickness = insync::Sickness::kNone;
+    insync::GuaranteeStatus guarantee;
+    // These describe the data of the candidacy. See AutoReport.
+    bool is_placed = false;
+    bool is_empty = false;
   };
   struct Peer {
     std::optional<insync::PeerStatus> status;
     std::optional<insync::Vote> vote;
     std::optional<insync::Seal> seal;
     insync::VersionReport version;
-    bool was_told_enabled = false;  // The value of sync-replication that was last sent to the peer.
-    ClusterQuorum told_quorum{};    // The same for cluster-quorum.
+    insync::AutoReport automatic;
+    MonoTime reported_at{};       // When `status` arrived.
+    SyncMode told_mode{};         // The value of sync-replication that was last sent to the peer.
+    ClusterQuorum told_quorum{};  // The same for cluster-quorum.
+    insync::AutoReport told_automatic;
     // When this node sent the oldest message that the peer has not answered.
     std::optional<MonoTime> asked_at;
     MonoTime pinged_at{};
@@ -39,6 +47,12 @@ class PeerReports final : public Part {
     insync::HealthReport told_health;
     std::uint64_t started_probe = 0;
     MonoTime probed_at{};
+    // What SyncPolicy has measured of the round trip to the peer at this IP address.
+    struct Distance {
+      std::string ip;
+      bool is_near = false;
+      int slow_answers = 0;
+    } distance;
   };
 
   [[nodiscard]] Own& own() { return own_; }
@@ -62,7 +76,7 @@ class PeerReports final : public Part {
   }
   [[nodiscard]] insync::HealthReport health_for(const Peer& receiver) const;
 
-  void store(const NodeId& node, const insync::Message& message);
+  void store(const NodeId& node, const insync::Message& message, MonoTime now);
   void drop_unknown_nodes();
   void clear() { peers_.clear(); }
 

@@ -116,8 +116,18 @@ void ShardRecords::join_shard_of_primary() {
   if (!self().primary.is_none()) join_shard(shard_of(topology_.node(self().primary).id));
 }
 
+// With `auto`, a cluster without replicas does none of the work of synchronous replication.
+bool ShardRecords::needs_protocol() {
+  if (settings_.sync_replication != SyncMode::kAuto) return settings_.requires_sync();
+  if (std::exchange(seen_topology_, topology_.revision()) == topology_.revision()) return false;
+  bool has_replica = false;
+  topology_.for_each_node(
+      [&](NodeIndex, const Node& node) { has_replica = has_replica || node.is_replica(); });
+  return has_replica;
+}
+
 void ShardRecords::update() {
-  if (settings_.sync_replication && !is_in_use()) renew_incarnation();
+  if (!is_in_use() && needs_protocol()) renew_incarnation();
   if (!is_in_use()) return;
   if (!std::exchange(has_diverged_, data_.has_diverged) && has_diverged_) renew_incarnation();
   if (!is_synchronous() && !self().primary.is_none() &&

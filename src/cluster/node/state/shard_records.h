@@ -107,6 +107,7 @@ class ShardRecords final : public Part {
   [[nodiscard]] std::uint64_t random_number() { return random_.next() | 1; }
 
  private:
+  [[nodiscard]] bool needs_protocol();
   void set_shard_of(const NodeId& node, insync::ShardId shard);
   void join_shard(insync::ShardId shard);
   void drop_unused_record();
@@ -119,6 +120,7 @@ class ShardRecords final : public Part {
   insync::Incarnation incarnation_ = 0;
   std::uint64_t barrier_ = 0;
   std::uint64_t revision_ = 0;
+  std::optional<std::uint64_t> seen_topology_;
   bool has_diverged_ = false;
 };
 

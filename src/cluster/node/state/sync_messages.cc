@@ -1,5 +1,7 @@
 #include "state/sync_messages.h"
 
+#include <utility>
+
 #include <skein/cluster/node/rules/epochs.h>
 
 namespace skein::member {
@@ -9,9 +11,10 @@ std::string SyncMessages::message_for(NodeIndex to, MonoTime now) {
   if (!records.is_in_use()) return {};
   const insync::Record* own = records.newest();
   const bool leaves = uses_.mf_state.is_handing_over() || !uses_.mf_state.successor().is_none();
-  insync::Message message{{records.me().incarnation, settings_.sync_replication, leaves}};
+  insync::Message message{{records.me().incarnation, settings_.requires_sync(), leaves}};
   if (own != nullptr) message.status.own = own->id;
   message.health = uses_.reports.health_for({});
+  message.automatic = uses_.policy.report_for(to);
   if (to.is_none()) return encode(message);
 
   const NodeId& id = topology_.node(to).id;
@@ -19,14 +22,18 @@ std::string SyncMessages::message_for(NodeIndex to, MonoTime now) {
   PeerReports::Peer& receiver = uses_.reports.peer(id);
   message.lease = receiver.lease_to_send;
   message.health = receiver.told_health = uses_.reports.health_for(receiver);
-  receiver.was_told_enabled = settings_.sync_replication;
+  receiver.told_automatic = message.automatic;
+  receiver.told_mode = settings_.sync_replication;
   receiver.told_quorum = settings_.quorum;
   receiver.asked_at = receiver.asked_at.value_or(now);
   if (own != nullptr) {
     if (!uses_.reports.has_record(id, own->id)) message.own_record = *own;
     if (own->has_acceptor(id)) message.request = report.request;
   }
-  if (const insync::ShardState* theirs = records.find(records.shard_of(id))) {
+  if (const insync::Record* missed = find_missed_record(to)) {
+    message.status.yours = missed->id;
+    message.your_record = *missed;
+  } else if (const insync::ShardState* theirs = records.find(records.shard_of(id))) {
     message.status.yours = theirs->record.id;
     if (theirs->vote.promised != insync::Ballot{} && uses_.record_votes.is_vote_saved(id))
       message.vote = theirs->vote;
@@ -39,6 +46,20 @@ std::string SyncMessages::message_for(NodeIndex to, MonoTime now) {
     }
   }
   return encode(message);
+}
+
+// A primary can die when it has sent its first record to this node, but not to its replica. This node then
+// refuses to vote for the replica, which must learn of the record to end it (rule A3).
+const insync::Record* SyncMessages::find_missed_record(NodeIndex replica) const {
+  const Node& node = topology_.node(replica);
+  if (node.primary.is_none() || !topology_.node(node.primary).has_failed() || settings_.requires_sync())
+    return nullptr;
+  const NodeId& primary = topology_.node(node.primary).id;
+  const insync::Record* record = uses_.records.record_of(primary);
+  const auto& status = std::as_const(uses_.reports).peer(primary).status;
+  const bool is_missed = record != nullptr && record->members.size() == 1 && !record->claim &&
+                         uses_.records.shard_of(node.id) != record->id.shard;
+  return is_missed && !(status && status->is_enabled) ? record : nullptr;
 }
 
 void SyncMessages::on_ping_without_message(NodeIndex to) {
@@ -63,7 +84,7 @@ void SyncMessages::on_heartbeat(const Arrival& arrival) {
   if (message->own_record) uses_.records.learn(*message->own_record);
   if (status.own.shard == 0 || uses_.records.find(status.own.shard) != nullptr)
     uses_.records.learn_shard(arrival, status.own.shard);
-  uses_.reports.store(id, *message);
+  uses_.reports.store(id, *message, arrival.now.mono);
   uses_.records.detect_restart({id, status.incarnation});
   if (message->request) conflicting_owner_ = uses_.record_votes.on_request(id, status.own, *message->request);
 }
@@ -78,6 +99,7 @@ void SyncMessages::on_answer(const Arrival& arrival) {
     return;
   sender.status.reset();
   sender.health = {};
+  sender.automatic = {};
   uses_.records.learn_shard(arrival, 0);
 }
 

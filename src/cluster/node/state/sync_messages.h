@@ -8,6 +8,7 @@
 #include "state/peer_reports.h"
 #include "state/record_votes.h"
 #include "state/shard_records.h"
+#include "state/sync_policy.h"
 
 namespace skein::member {
 
@@ -19,6 +20,7 @@ class SyncMessages final : public Part {
     ShardRecords& records;
     PeerReports& reports;
     const OwnSeal& seal;
+    const SyncPolicy& policy;
   };
   SyncMessages(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -36,6 +38,8 @@ class SyncMessages final : public Part {
   [[nodiscard]] NodeIndex conflicting_owner() const { return conflicting_owner_; }
 
  private:
+  [[nodiscard]] const insync::Record* find_missed_record(NodeIndex replica) const;
+
   const Uses uses_;
   NodeIndex conflicting_owner_ = kNoNode;
 };

@@ -88,6 +88,8 @@ ShardCopy Candidates::copy_of(const NodeId& node, MonoTime now) const {
   copy.can_be_elected = data.can_be_elected;
   copy.has_reported = !data.is_loading;
   copy.has_data = data.has_data;
+  copy.is_placed =
+      index == kSelf ? uses_.reports.own().is_placed : uses_.reports.peer(node).automatic.is_placed;
   copy.fallback = {data.is_comparable ? 1 : 0, data.offset};
   copy.is_fallback_pending = !data.is_recovering && !data.is_comparable;
   const auto report = index == kSelf ? uses_.reports.own().version : uses_.reports.peer(node).version;
@@ -122,7 +124,24 @@ std::vector<ShardCopy> Candidates::list_copies(MonoTime now) const {
     if (may_be_intact(member, now) && std::ranges::count(copies, member.node, &ShardCopy::node) == 0)
       copies.push_back(copy_of(member.node, now));
   }
+  prefer_placed_file(copies);
   return copies;
+}
+
+// Rule A6: a dataset that writes have emptied does not count beside a file that an operator has restored.
+void Candidates::prefer_placed_file(std::vector<ShardCopy>& copies) const {
+  const PeerReports& reports = uses_.reports;
+  if (std::ranges::none_of(copies, [](const ShardCopy& copy) {
+        return copy.is_placed && copy.state != ShardCopy::State::kSilent;
+      }))
+    return;
+  for (ShardCopy& copy : copies) {
+    const bool is_empty =
+        copy.node == self().id ? reports.own().is_empty : reports.peer(copy.node).automatic.is_empty;
+    if (!is_empty || !copy.has_reported) continue;
+    copy.has_data = false;
+    copy.version.reset();
+  }
 }
 
 void Candidates::announce(MonoTime now) {
@@ -134,6 +153,9 @@ void Candidates::announce(MonoTime now) {
                            (data_.is_whole || data_.is_loading);
   uses_.reports.own().version = {has_version ? std::optional(data_.stamp) : std::nullopt};
   uses_.reports.own().candidacy = own_candidacy(now);
+  const bool is_empty = !data_.is_loading && uses_.guard_state.count_shard_keys() == 0;
+  uses_.reports.own().is_empty = is_empty;
+  uses_.reports.own().is_placed = data_.is_placed_file && !is_empty && uses_.policy.is_automatic();
 }
 
 void Candidates::withdraw() {

@@ -15,6 +15,7 @@
 #include "state/own_seal.h"
 #include "state/peer_reports.h"
 #include "state/shard_records.h"
+#include "state/sync_policy.h"
 #include "state/versions.h"
 
 namespace skein::member {
@@ -31,6 +32,7 @@ class Candidates final : public Part {
     PeerReports& reports;
     const OwnSeal& seal;
     const Versions& versions;
+    const SyncPolicy& policy;
   };
   Candidates(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -52,6 +54,7 @@ class Candidates final : public Part {
   [[nodiscard]] bool is_forgotten(const NodeId& node, MonoTime now) const;
   [[nodiscard]] insync::Candidacy own_candidacy(MonoTime now);
   [[nodiscard]] ShardCopy copy_of(const NodeId& node, MonoTime now) const;
+  void prefer_placed_file(std::vector<ShardCopy>& copies) const;
 
   const Uses uses_;
   // In-sync members that were removed with CLUSTER FORGET. They are remembered here because their ban can

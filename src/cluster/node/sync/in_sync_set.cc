@@ -90,7 +90,7 @@ bool InSyncSet::can_do_without(const insync::Member& slow) const {
     };
     is_covered = is_covered || (risk_with(other) <= risk_with(slow) && (may_lead(other) || !may_lead(slow)));
   }
-  return is_covered && others >= settings_.min_sync_replicas;
+  return is_covered && others >= settings_.min_replicas_in_sync();
 }
 
 void InSyncSet::report_to_replicas() {
@@ -129,10 +129,11 @@ InSyncSet::Problem InSyncSet::failure_of(const insync::Member& member) const {
 
 // Returns whether the short stall limit applies to the replica. It does not if min-sync-replicas needs the
 // member, because writes would then be refused instead of resuming, or if it is the last one on another host
-// (rule H8). Members that have begun to stall too do not count as remaining.
+// of a strict shard (rule H8). Members that have begun to stall too do not count as remaining.
 bool InSyncSet::is_dispensable(const insync::Member& member) const {
   const insync::Record& record = *uses_.records.record();
   if (!record.has(member)) return true;
+  if (uses_.policy.is_automatic()) return true;
   const HostNames hosts(topology_, health_);
   const auto is_remote = [&](const insync::Member& one) {
     const NodeIndex index = topology_.find(one.node);
@@ -147,7 +148,7 @@ bool InSyncSet::is_dispensable(const insync::Member& member) const {
     ++remaining;
     if (is_remote(other) && could_take_over(other)) is_last_remote = false;
   }
-  return !is_last_remote && remaining >= settings_.min_sync_replicas;
+  return !is_last_remote && remaining >= settings_.min_replicas_in_sync();
 }
 
 bool InSyncSet::is_out_for_stall(const NodeId& replica) const {
@@ -164,6 +165,7 @@ InSyncSet::Problem InSyncSet::failure_at_lag_limit(const insync::Member& member)
   const NodeIndex index = topology_.find(member.node);
   if (index.is_none()) return Problem::kForgotten;
   if (uses_.records.has_restarted(member)) return Problem::kRestarted;
+  if (uses_.policy.find_unsuitability(index)) return Problem::kUnsuitable;
   const bool has_link = tracker_.is_connected(member.incarnation);
   if (!has_link && uses_.records.leads() && uses_.reports.is_leaving(member)) return Problem::kDown;
   // A replaced primary with such a fault cannot start to replicate.
@@ -191,8 +193,8 @@ bool InSyncSet::lacks_replicas() const {
   if (shared_.group_state != GroupState::kMember ||
       (shared_.wants_dissolution && !uses_.records.is_synchronous()))
     return false;
-  return settings_.sync_replication && settings_.min_sync_replicas > 0 && self().is_primary() &&
-         !uses_.records.is_fenced() && count_replicas_in_sync() < settings_.min_sync_replicas;
+  return settings_.min_replicas_in_sync() > 0 && self().is_primary() && !uses_.records.is_fenced() &&
+         count_replicas_in_sync() < settings_.min_replicas_in_sync();
 }
 
 NodeIndex InSyncSet::find_unsupported_node() const {
@@ -216,7 +218,9 @@ bool InSyncSet::should_start(MonoTime now) const {
   if (unheard_epoch_ && now - unheard_since_ < settings_.node_timeout) return false;
   return wants_sync() && settings_.mark_packets && self().is_primary() && data_.is_whole &&
          shared_.state == ClusterState::kOk && lease_.is_good(now) && !uses_.mf_state.is_yielding() &&
-         (self().is_voter() || !topology_.replicas_of(kSelf).empty()) && find_unsupported_node().is_none();
+         (uses_.policy.is_automatic() ? uses_.policy.may_start()
+                                      : (self().is_voter() || !topology_.replicas_of(kSelf).empty()) &&
+                                            find_unsupported_node().is_none());
 }
 
 // Returns whether the reachable replicas and a majority of the voters have saved the shard record that turns
@@ -333,8 +337,8 @@ void InSyncSet::find_joiners(MonoTime now) {
     delay_rejoin(member, now);
     return problem_of(member) != Problem::kNone;
   });
-  topology_.for_each_node([&](NodeIndex, const Node& node) {
-    if (node.primary != kSelf || !acceptors_ ||
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (node.primary != kSelf || !acceptors_ || !uses_.policy.may_join(index) ||
         record.members.size() + joining_.size() >= insync::kMaxMembers)
       return;
     const auto& status = uses_.reports.peer(node.id).status;
@@ -347,9 +351,10 @@ void InSyncSet::find_joiners(MonoTime now) {
     const auto penalty = penalties_.find(node.id);
     const bool waits = penalty != penalties_.end() && penalty->second.incarnation == member.incarnation &&
                        now < penalty->second.backoff.retry_at();
-    // The backoff does not apply while no replica is in sync, because the shard could not fail over
-    // meanwhile.
-    const bool is_needed = count_replicas_in_sync() == 0 || lacks_replicas();
+    // The backoff does not apply while no replica is in sync, because a strict shard could not fail over
+    // meanwhile. An automatic one can, so there a replica that keeps stalling must wait.
+    const bool keeps_stalling = waits && uses_.policy.is_automatic() && penalty->second.removals > 1;
+    const bool is_needed = (count_replicas_in_sync() == 0 && !keeps_stalling) || lacks_replicas();
     if (!waits || is_needed || uses_.mf_state.is_yielding()) joining_.push_back(member);
   });
 }
@@ -362,7 +367,9 @@ void InSyncSet::delay_rejoin(const insync::Member& member, MonoTime now) {
   Penalty& penalty = penalties_[member.node];
   penalty.incarnation = member.incarnation;
   penalty.cause = problem;
-  if (now >= penalty.backoff.retry_at()) penalty.backoff.on_failure(now);
+  if (now < penalty.backoff.retry_at()) return;
+  penalty.backoff.on_failure(now);
+  ++penalty.removals;
 }
 
 // When a whole cluster is stopped, the replicas exit first. If their primary removed them, the shard could
@@ -395,7 +402,7 @@ bool InSyncSet::has_only_closed_successors() const {
       return false;
     }
   }
-  return closed > 0 && replicas.size() - closed >= settings_.min_sync_replicas;
+  return closed > 0 && replicas.size() - closed >= settings_.min_replicas_in_sync();
 }
 
 // If the primaries are stopped first instead, they hand over. The successor removes its predecessor only when
@@ -408,7 +415,7 @@ bool InSyncSet::keeps_predecessor(const insync::Member& member) const {
 // Rule H8: if all members on other hosts lag or seem to be down, returns the one that would be removed last.
 // Members whose problem cannot be due to this node's network do not count.
 std::optional<PathCheck::Suspect> InSyncSet::find_last_remote_member() const {
-  if (!uses_.records.leads()) return std::nullopt;
+  if (!uses_.records.leads() || uses_.policy.is_automatic()) return std::nullopt;
   const auto replicas = std::span(uses_.records.record()->members).subspan(1);
   const auto is_troubled = [&](const insync::Member& member) {
     return failure_of(member) != Problem::kNone ||
@@ -454,7 +461,7 @@ void InSyncSet::remove_members(insync::Record& next) const {
       unhealthy.emplace_back(problem, next.members[i]);
   }
   std::ranges::stable_sort(unhealthy, {}, &std::pair<Problem, insync::Member>::first);
-  const std::size_t minimum = settings_.sync_replication ? settings_.min_sync_replicas : 0;
+  const std::size_t minimum = settings_.min_replicas_in_sync();
   const auto last_remote = find_last_remote_member();
   for (const auto& [problem, member] : unhealthy) {
     const bool may_succeed = problem > Problem::kDown && uses_.sickness_watch.may_be_replaced_by(member.node);

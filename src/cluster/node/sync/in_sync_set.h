@@ -14,6 +14,7 @@
 #include "state/own_claim.h"
 #include "state/own_seal.h"
 #include "state/peer_reports.h"
+#include "state/sync_policy.h"
 #include "sync/path_check.h"
 #include "sync/sickness_watch.h"
 
@@ -36,12 +37,14 @@ class InSyncSet final : public Part {
     const OwnSeal& seal;
     const SicknessWatch& sickness_watch;
     PathCheck& path_check;
+    const SyncPolicy& policy;
   };
   // Why a replica is, or should be, outside the in-sync set. The more serious problems come first.
   enum class Problem : std::uint8_t {
     kNone,
     kForgotten,
     kRestarted,
+    kUnsuitable,  // See SyncPolicy::find_unsuitability().
     kDown,
     kDisconnected,
     kStalled,  // It makes no progress.
@@ -111,6 +114,7 @@ class InSyncSet final : public Part {
     Backoff backoff{seconds{1}, seconds{16}};
     insync::Incarnation incarnation = 0;
     Problem cause = Problem::kNone;
+    int removals = 0;
   };
 
   [[nodiscard]] bool is_serving() const { return uses_.records.leads() && self().is_primary(); }
@@ -122,7 +126,8 @@ class InSyncSet final : public Part {
   // replaces its primary without an election, so a majority of the primaries does not protect a write lease.
   [[nodiscard]] bool wants_sync() const {
     if (settings_.is_group()) return !shared_.wants_dissolution && uses_.records.find_dissolver().is_none();
-    return settings_.sync_replication || uses_.records.mode() == FailoverMode::kRecord ||
+    if (settings_.sync_replication == SyncMode::kAuto) return !uses_.policy.objection();
+    return settings_.requires_sync() || uses_.records.mode() == FailoverMode::kRecord ||
            uses_.quorum.is_wanted() || uses_.quorum.is_used_by_a_shard();
   }
   [[nodiscard]] Problem failure_of(const insync::Member& member) const;

@@ -143,7 +143,9 @@ bool Proposals::needs_ping(NodeIndex index) const {
   if (proposer_ && records.record()->has_acceptor(id) && !proposer_->has_answered(id)) return true;
   if (announced(index).is_redis_or_valkey()) return false;
   if (peer.told_health != uses_.reports.health_for(peer)) return true;
-  return !peer.status || peer.was_told_enabled != settings_.sync_replication ||
+  if (peer.told_automatic != uses_.policy.report_for(index) || uses_.policy.needs_measurement(index))
+    return true;
+  return !peer.status || peer.told_mode != settings_.sync_replication ||
          peer.told_quorum != settings_.quorum || needs_record(index);
 }
 

@@ -7,6 +7,7 @@
 #include "state/peer_reports.h"
 #include "state/record_votes.h"
 #include "state/shard_records.h"
+#include "state/sync_policy.h"
 #include "state/vote_release.h"
 
 namespace skein::member {
@@ -20,6 +21,7 @@ class Proposals final : public Part {
     RecordVotes& record_votes;
     PeerReports& reports;
     const VoteRelease& vote_release;
+    const SyncPolicy& policy;
   };
   Proposals(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -54,13 +56,14 @@ class Proposals final : public Part {
   // Pings the other nodes of the shard, at most once per tick.
   void ping_shard(Now now);
   void ping(NodeIndex index, Now now);
+  // Pings the node, unless it was pinged within the last tick or a silent one within 2 s.
+  void ping_if_due(NodeIndex index, Now now);
 
  private:
   void count_votes(Now now);
   void send_request(Now now);
   [[nodiscard]] bool needs_record(NodeIndex index) const;
   [[nodiscard]] bool needs_ping(NodeIndex index) const;
-  void ping_if_due(NodeIndex index, Now now);
 
   const Uses uses_;
   insync::RecordId base_;

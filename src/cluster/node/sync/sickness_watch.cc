@@ -97,7 +97,7 @@ bool SicknessWatch::could_replace_primary() const {
     return !conditions_.is_unreachable(member.node) &&
            !stops_replication(uses_.reports.sickness_of(member.node));
   });
-  return static_cast<std::size_t>(copies) > settings_.min_sync_replicas;
+  return static_cast<std::size_t>(copies) > settings_.min_replicas_in_sync();
 }
 
 void SicknessWatch::watch_primary(Now now) {

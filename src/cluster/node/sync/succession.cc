@@ -164,12 +164,15 @@ Succession::Action Succession::recover(Now now) {
   const ShardRecords& records = uses_.records;
   const std::vector<ShardCopy> copies = uses_.candidates.list_copies(now.mono);
   if (!recovery_) recovery_.emplace(now.mono);
-  const RecoveryDecision& decision = recovery_->update({.now = now.mono,
-                                                        .node_timeout = settings_.node_timeout,
-                                                        .is_synchronous = true,
-                                                        .has_majority = uses_.quorum.reaches_quorum(),
-                                                        .member_timeout = settings_.sync_recovery_timeout},
-                                                       copies);
+  const RecoveryDecision& decision =
+      recovery_->update({.now = now.mono,
+                         .node_timeout = settings_.node_timeout,
+                         .is_synchronous = true,
+                         .has_majority = uses_.quorum.reaches_quorum(),
+                         .member_timeout = settings_.sync_recovery_timeout,
+                         .is_automatic = uses_.policy.is_automatic(),
+                         .allows_any_age = settings_.replica_validity_factor == 0},
+                        copies);
   const auto winner = uses_.candidates.candidate(decision.winner);
   if (decision.wait != RecoveryWait::kNone || !winner) return Action::kWait;
   if (winner->member == records.me()) return winner->data.can_be_elected ? Action::kRecover : Action::kWait;
@@ -235,7 +238,7 @@ void Succession::propose_self(Action action, bool is_forced, Now now) {
 // keep the primary that it replaces, because reads would have to wait for that node's load.
 void Succession::keep_restarted_replicas(Action action, insync::Record& next) const {
   const ShardRecords& records = uses_.records;
-  const std::size_t minimum = settings_.sync_replication ? settings_.min_sync_replicas : 0;
+  const std::size_t minimum = settings_.min_replicas_in_sync();
   for (const insync::Member& member :
        std::span(records.record()->members).subspan(action == Action::kRecover ? 0 : 1)) {
     if (next.members.size() <= minimum && next.find(member.node) == nullptr &&
@@ -261,10 +264,14 @@ void Succession::log_proposal(Action action, Now now) {
   }
   const RecoveryDecision& decision = recovery_->decision();
   if (decision.drops_members) {
+    ++timed_out_recoveries_;
     return uses_.decisions.decide(
         EventLevel::kWarning, "kSyncRecoveryTimeout",
         fmt::format(
-            "sync-recovery-timeout has passed, so this node proposes itself as primary without the missing members of the in-sync set ({}). Acknowledged writes that only they have are lost",
+            "{}, so this node proposes itself as primary without the missing members of the in-sync set ({}). Acknowledged writes that only they have are lost",
+            settings_.sync_recovery_timeout > milliseconds{0}
+                ? "sync-recovery-timeout has passed"
+                : "The wait that 'sync-replication auto' allows after a restart is over",
             missing),
         now);
   }

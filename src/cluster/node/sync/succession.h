@@ -11,6 +11,7 @@
 #include "state/own_claim.h"
 #include "state/own_seal.h"
 #include "state/peer_reports.h"
+#include "state/sync_policy.h"
 #include "sync/candidates.h"
 #include "sync/sickness_watch.h"
 
@@ -30,6 +31,7 @@ class Succession final : public Part {
     const PeerReports& reports;
     const OwnSeal& seal;
     const SicknessWatch& sickness_watch;
+    const SyncPolicy& policy;
   };
   Succession(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
@@ -57,6 +59,8 @@ class Succession final : public Part {
   [[nodiscard]] bool is_proven() const {
     return uses_.records.leads() && uses_.records.record()->term == proven_term_;
   }
+  // Returns how often this process has proposed itself without a member for which the wait had timed out.
+  [[nodiscard]] std::uint64_t timed_out_recoveries() const { return timed_out_recoveries_; }
 
  private:
   using Candidate = Candidates::Candidate;
@@ -79,6 +83,7 @@ class Succession final : public Part {
   std::optional<insync::Term> proven_term_;
   std::optional<Recovery> recovery_;
   std::optional<insync::Member> copy_source_;
+  std::uint64_t timed_out_recoveries_ = 0;
   ReplOffset copy_offset_;  // The highest offset that copy_source_ has reported.
 };
 

@@ -44,7 +44,7 @@ struct ShardCopy {
   std::optional<DataVersion> sealed{};  // The version in the seal of the incarnation that the record lists.
   DatasetRank::Fallback fallback{};
   bool is_fallback_pending = false;  // `fallback` may still rise when the node hears from the members.
-  bool is_placed = false;  // In an asynchronous shard, an operator has put this node's file in place.
+  bool is_placed = false;  // An operator has put this node's file in place. A strict shard ignores that.
 
   [[nodiscard]] DatasetRank rank() const;
 };
@@ -61,7 +61,7 @@ struct RecoveryDecision {
   bool expects_newer = false;           // A PSYNC has shown a higher version than any report.
   bool has_proof = false;               // A seal shows that the winner has every acknowledged write (R6).
   bool owner_is_slow = false;           // A replica replaces the owner, whose load takes too long.
-  bool drops_members = false;           // sync-recovery-timeout has ended the wait for a member.
+  bool drops_members = false;           // The wait for a member has timed out.
 
   // Returns the value of the INFO field recovery_state.
   [[nodiscard]] std::string_view state_name() const;
@@ -83,9 +83,12 @@ class Recovery {
     bool has_majority = true;        // This node can reach most voters.
     milliseconds member_timeout{0};  // sync-recovery-timeout
     bool is_owner_loading = false;   // An asynchronous primary is still loading its files.
+    bool is_automatic = false;       // The shard follows the rules of `sync-replication auto`.
+    bool allows_any_age = false;     // cluster-replica-validity-factor is 0.
   };
 
-  explicit Recovery(MonoTime now) : begun_(now), held_at_(now), outdated_since_(now), updated_at_(now) {}
+  explicit Recovery(MonoTime now)
+      : begun_(now), held_at_(now), outdated_since_(now), majority_since_(now), updated_at_(now) {}
 
   // Records the version in a PSYNC, which can arrive before its sender's report on the bus.
   void on_sync_request(const DataVersion& version, MonoTime now);
@@ -117,6 +120,7 @@ class Recovery {
   // When something other than a silent non-member last kept the shard from serving.
   MonoTime held_at_;
   MonoTime outdated_since_;  // Since when an asynchronous owner has reached a majority and a better replica.
+  MonoTime majority_since_;
   MonoTime data_seen_at_{};
   MonoTime updated_at_;
   MonoTime stall_ends_{};

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include <skein/cluster/bus/packet.h>
+#include <skein/cluster/node/shard_record/guarantee.h>
 #include <skein/cluster/node/shard_record/health_report.h>
 #include <skein/cluster/node/shard_record/record.h>
 #include <skein/cluster/node/shard_record/seal.h>
@@ -88,6 +89,20 @@ struct LeaseMessage {
   friend bool operator==(const LeaseMessage&, const LeaseMessage&) = default;
 };
 
+// The part of a message that `sync-replication auto` needs. Release 0.4.0 neither sends nor reads it.
+struct AutoReport {
+  bool is_auto = false;       // The sender has `sync-replication auto`.
+  bool may_diverge = false;   // As a replica, the sender would accept writes or evict keys by itself.
+  bool is_streaming = false;  // The receiver is the sender's primary, and the sender has synced from it.
+  bool finds_far = false;     // The receiver is a replica that is too far from the sender.
+  // These two accompany a Candidacy.
+  bool is_placed = false;       // The sender's data is from a file that an operator has put in place.
+  bool is_empty = false;        // The sender has no keys of the shard.
+  GuaranteeStatus guarantee{};  // Only a primary reports it.
+
+  friend bool operator==(const AutoReport&, const AutoReport&) = default;
+};
+
 struct Message {
   PeerStatus status;
   // The shard records identified by `status.own` and `status.yours`. Each is omitted if the receiver is known
@@ -100,6 +115,7 @@ struct Message {
   std::optional<VersionReport> version{};  // Also sent with `status.candidacy`.
   LeaseMessage lease{};
   HealthReport health{};
+  AutoReport automatic{};
 
   friend bool operator==(const Message&, const Message&) = default;
 };

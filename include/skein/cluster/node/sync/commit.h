@@ -11,6 +11,7 @@
 #include <skein/base/read_verdict.h>
 #include <skein/base/sync_token.h>
 #include <skein/base/time.h>
+#include <skein/cluster/node/shard_record/guarantee.h>
 
 namespace skein {
 
@@ -88,11 +89,14 @@ struct SyncInfo {
   };
 
   State state = State::kOff;
+  insync::GuaranteeStatus guarantee{};
+  // How often this process has let its shard continue without a node that may have acknowledged writes.
+  std::uint64_t possible_losses = 0;
   std::uint64_t record_number = 0;
   std::size_t replicas_in_sync = 0;
   std::uint64_t stalls = 0;        // How often this process has removed a stalled replica.
   std::size_t unready_nodes = 0;   // Nodes that have sync-replication off or do not support it.
-  bool awaits_membership = false;  // This node is a replica that is not in its shard's in-sync set.
+  bool awaits_membership = false;  // This node is a replica that has yet to join its shard's in-sync set.
   std::vector<Node> nodes;
   std::string_view seal_state = "shutdown";  // When this node writes its seal, or what is wrong with it.
   std::string_view read_lease = "not-needed";

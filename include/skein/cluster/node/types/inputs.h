@@ -107,6 +107,7 @@ struct DataStatus {
   bool would_not_restart = false;  // The configuration or the directory would keep this node from returning.
   // The node is shutting down and saves its data, so it need not hand over to a flawed replica.
   bool stops_with_data = false;
+  bool may_diverge = false;  // As a replica, this node would accept writes or evict keys by itself.
 };
 
 // The offset that a replica has acknowledged on the replication link, which is more recent than the one in

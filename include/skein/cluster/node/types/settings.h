@@ -9,6 +9,7 @@
 
 #include <skein/base/cluster_quorum.h>
 #include <skein/base/failback_mode.h>
+#include <skein/base/sync_mode.h>
 #include <skein/base/time.h>
 #include <skein/cluster/forming/plan.h>
 #include <skein/cluster/topology/topology.h>
@@ -45,7 +46,7 @@ struct NodeSettings {
   std::string host_name;
   bool replica_exchange = false;
   std::size_t min_replicas_to_write = 0;
-  bool sync_replication = false;
+  SyncMode sync_replication = SyncMode::kNo;
   ClusterQuorum quorum = ClusterQuorum::kPrimaries;
   std::size_t min_sync_replicas = 0;
   milliseconds sync_recovery_timeout{0};
@@ -63,8 +64,11 @@ struct NodeSettings {
   bool checks_replicas = false;  // The server calls ClusterNode::set_replica_obstacles().
   bool shares_settings = false;  // cluster-settings
 
+  [[nodiscard]] bool requires_sync() const { return sync_replication == SyncMode::kYes; }
+  // Returns min-sync-replicas, which applies only with `sync-replication yes`.
+  [[nodiscard]] std::size_t min_replicas_in_sync() const { return requires_sync() ? min_sync_replicas : 0; }
   [[nodiscard]] std::size_t min_replicas_for_writes() const {
-    return std::max(min_replicas_to_write, sync_replication ? min_sync_replicas : 0);
+    return std::max(min_replicas_to_write, min_replicas_in_sync());
   }
   [[nodiscard]] bool is_group() const { return !wish.group.empty(); }
   [[nodiscard]] std::string_view kind_name() const { return is_group() ? "group" : "cluster"; }

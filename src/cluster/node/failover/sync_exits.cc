@@ -1,0 +1,145 @@
+#include "failover/sync_exits.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include <skein/cluster/node/rules/election.h>
+
+namespace skein::member {
+
+void SyncExits::on_tick(Now now) {
+  const insync::Record* record = uses_.policy.is_automatic() ? uses_.records.record() : nullptr;
+  uses_.confirmations.set_requested(false);
+  if (record == nullptr || std::exchange(seen_record_, record->id) != record->id) {
+    blocked_since_.reset();
+    lost_since_.reset();
+  }
+  if (record == nullptr) return;
+  end_blocked_series(now);
+  if (uses_.records.is_synchronous()) replace_lost_acceptors(now);
+}
+
+bool SyncExits::runs_redis(const NodeId& node) const {
+  const NodeIndex index = topology_.find(node);
+  return !index.is_none() && announced(index).is_redis_or_valkey();
+}
+
+// FAIL stays on a primary for 2 T after its return. One that has restarted runs its own recovery.
+bool SyncExits::has_stopped_serving(const insync::Member& member, MonoTime now) const {
+  const NodeIndex index = topology_.find(member.node);
+  if (index.is_none()) return true;
+  if (index == kSelf || !topology_.node(index).has_failed()) return false;
+  if (!conditions_.is_running(member.node, now)) return true;
+  return !uses_.records.has_restarted(member) &&
+         uses_.reports.peer(member.node).automatic.guarantee.state == insync::Guarantee::kNoPrimary;
+}
+
+// Returns why the record keeps this node from serving for good, or an empty string. A record with several
+// Skein members never does: a host with most primaries could mark them all FAIL while it is cut off.
+std::string_view SyncExits::find_dead_end(MonoTime now) const {
+  const insync::Record& record = *uses_.records.record();
+  if (!self().is_voter()) {
+    if (self().primary.is_none() || !topology_.node(self().primary).has_failed() || data_.is_stopping ||
+        check_eligibility(uses_.datasets.eligibility(now)) != StandVerdict::kStand)
+      return {};
+  }
+  if (record.members.size() == 1 && has_stopped_serving(record.primary(), now))
+    return "The only member of the in-sync set has failed";
+  if (!record.is_quorum([&](const NodeId& id) { return !runs_redis(id); }))
+    return "Most of the nodes that vote on the in-sync set now run Redis or Valkey";
+  const auto cannot_report = [&](const insync::Member& member) {
+    return member.node == self().id || runs_redis(member.node);
+  };
+  if (uses_.records.is_fenced() && record.members.size() > 1 &&
+      std::ranges::all_of(record.members, cannot_report))
+    return "The other members of the in-sync set now run Redis or Valkey";
+  return {};
+}
+
+// Returns whether most voters have answered a ping that was sent after `since`, without a newer record.
+bool SyncExits::has_majority_reported(MonoTime since) const {
+  std::size_t voters = 0;
+  topology_.for_each_node([&](NodeIndex index, const Node& node) {
+    if (!node.is_voter()) return;
+    const PeerReports::Peer& peer = uses_.reports.peer(node.id);
+    const bool agrees = announced(index).is_redis_or_valkey() ||
+                        (peer.status && peer.reported_at > since && peer.status->yours == seen_record_);
+    if (index == kSelf || (agrees && lease_.answered(index) > since)) ++voters;
+  });
+  return 2 * voters > topology_.voter_count();
+}
+
+void SyncExits::ping_voters(Now now) {
+  each_other([&](NodeIndex index) {
+    if (topology_.node(index).is_voter()) uses_.proposals.ping_if_due(index, now);
+  });
+}
+
+// Rule A3. The election that follows has no forced votes, so the write lease stops the old primary.
+void SyncExits::end_blocked_series(Now now) {
+  const std::string_view cause = find_dead_end(now.mono);
+  if (cause.empty()) return blocked_since_.reset();
+  blocked_since_ = blocked_since_.value_or(now.mono);
+  if (!has_majority_reported(*blocked_since_)) return ping_voters(now);
+  end_series(cause, now);
+}
+
+bool SyncExits::allows_force() const {
+  return uses_.policy.is_automatic() && uses_.records.record()->members.size() == 1;
+}
+
+void SyncExits::end_series(std::string_view cause, Now now) {
+  ++ended_series_;
+  uses_.records.begin_series(false);
+  uses_.decisions.decide(
+      EventLevel::kWarning, "kSyncEnded",
+      fmt::format(
+          "{}, so this node turns synchronous replication off, and the shard continues as an asynchronous one does. Acknowledged writes that its next primary lacks are lost. 'sync-replication yes' would wait instead",
+          cause),
+      now);
+  // The voters refuse this shard's candidates until they have the record.
+  each_other([&](NodeIndex index) {
+    if (topology_.node(index).is_voter()) uses_.proposals.ping(index, now);
+  });
+}
+
+// A node that was reset, or runs Redis, answers pings but votes neither on a record nor on a confirmation.
+bool SyncExits::has_lost_acceptors() const {
+  const ShardRecords& records = uses_.records;
+  if (!records.leads() || !self().is_voter() || uses_.mf_state.is_yielding()) return false;
+  const auto can_vote = [&](const NodeId& id) {
+    const auto& status = uses_.reports.peer(id).status;
+    return id == self().id ||
+           (!conditions_.is_unreachable(id) && status && status->yours.shard == seen_record_.shard);
+  };
+  if (records.record()->is_quorum(can_vote)) return false;
+  std::size_t voters = 0;
+  topology_.for_each_node(
+      [&](NodeIndex, const Node& node) { voters += node.is_voter() && can_vote(node.id); });
+  return 2 * voters > topology_.voter_count();
+}
+
+// Rule A5. The lost acceptors may have chosen a successor. It needs the votes of most primaries, which refuse
+// the confirmation if they know its record, and refuse its older epoch afterwards.
+void SyncExits::replace_lost_acceptors(Now now) {
+  if (!has_lost_acceptors()) return lost_since_.reset();
+  lost_since_ = lost_since_.value_or(now.mono);
+  const MonoTime due = *lost_since_ + settings_.node_timeout;
+  if (now.mono < due) return;
+  const MonoTime confirmed_at = uses_.confirmations.confirmed_at();
+  const bool is_confirmed = confirmed_at >= due || !lease_.is_needed();
+  if (!is_confirmed) return uses_.confirmations.set_requested(true);
+  if (!has_majority_reported(confirmed_at) || !lease_.is_good(now.mono)) return ping_voters(now);
+  uses_.records.begin_series(true);
+  // A successor can still learn the new epoch and be elected by voters that lack the new record. This node
+  // therefore acknowledges nothing until a majority has that record, and has reported no unknown election.
+  uses_.write_lease.give_up_lease(self().config_epoch, now);
+  uses_.decisions.decide(
+      EventLevel::kNotice, "kSyncNewAcceptors",
+      "Most of the nodes that voted on this shard's in-sync set are lost, so the present primaries replace them. No write is lost",
+      now);
+}
+
+}  // namespace skein::member
