@@ -86,6 +86,9 @@ std::variant<SettingsChange, SetRefusal> set_all(Config& config,
     const std::string before = config.text(*item.row);
     if (auto result = config.set(*item.row, item.value); !result)
       return refuse(item, result.error().message());
+    // In a group, `sync-replication auto` means `yes`, as it does in a file.
+    if (config->has_group_name() && config->sync_replication == SyncMode::kAuto)
+      (void)config.set("sync-replication", "yes");
     if (item.row->is(kNamesFile) || config.text(*item.row) != before) change.add(item.row);
   }
   // This check comes after all values are set, so that one command can ignore a name and change it.

@@ -191,9 +191,8 @@ inline constexpr std::array kClusterRows{
     /// only.
     integer<&S::min_sync_replicas>("min-sync-replicas", "0", 0, 63),
     /// How many milliseconds a restarted synchronous shard waits for a missing member of its in-sync set
-    /// before it continues and may lose acknowledged writes. With 0, `sync-replication yes` waits forever,
-    /// and
-    /// `auto` for two node timeouts and 10 seconds. Skein only.
+    /// before it continues and may lose acknowledged writes. With 0, `sync-replication yes` waits
+    /// forever, and `auto` for two node timeouts and 10 seconds. Skein only.
     integer<&S::sync_recovery_timeout>("sync-recovery-timeout", "0", 0, kLongMax),
     /// Counts a synchronous primary as sick, so that a replica replaces it, when a script has run for this
     /// many milliseconds; 0 never does. Skein only.

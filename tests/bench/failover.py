@@ -5,10 +5,10 @@
   failover.py --timeouts 2000,5000,15000         some fifteen minutes
   failover.py --trials 3 --only-skein            a first impression
 
-Two clusters of six run side by side, one of each kind, and take turns. In a trial a primary is
-killed at a random moment; a prober that writes to one of its slots at every other node every few
-milliseconds sees the first write that succeeds. Then the dead node is started again and all wait
-until it is a replica in sync. What counts is how much longer than the node timeout it took.
+Three clusters of six take turns: Skein with its defaults, Skein with `sync-replication no`, and
+redis-server. In a trial a primary is killed at a random moment; a prober that writes to one of its
+slots at every other node every few milliseconds sees the first write that succeeds. Then the dead
+node is started again and all wait until it is a replica in sync.
 """
 
 import argparse
@@ -26,8 +26,9 @@ from testbed.replication import link_is_up, replica_offset, offset
 from testbed.resp import Connection, reply_end
 from testbed.writers import slot_of
 
-# What Skein may take on top of the node timeout, in seconds.
+# The limits in seconds. The first two are added to the node timeout, which only an asynchronous shard waits for.
 MEDIAN_BOUND, WORST_BOUND = 0.45, 0.8
+SYNCHRONOUS_BOUND = 1.0
 STEP = 0.003
 
 
@@ -71,7 +72,7 @@ def key_in(slots):
 
 def settled(cluster):
     """All agree, every replica is in sync."""
-    cluster.wait_agreed(timeout=90)
+    cluster.settle(timeout=90)
     for server in cluster.servers:
         row = nodes(server)[own_id(server)]
         if row["master"] == "-":
@@ -114,28 +115,33 @@ def explain(cluster, victim):
         print(f"    {server.address}, {victim.address} was killed:", *decisions, sep="\n      ", file=sys.stderr, flush=True)
 
 
-def make(binary, timeout):
-    cluster = Cluster([binary] * 6, cluster_node_timeout=timeout, repl_diskless_sync_delay=0).start()
+def bounds(kind, timeout):
+    """Returns the limits for the median and for the worst trial."""
+    return (SYNCHRONOUS_BOUND,) * 2 if kind == "skein" else (timeout / 1000 + MEDIAN_BOUND, timeout / 1000 + WORST_BOUND)
+
+
+def make(binary, timeout, **options):
+    cluster = Cluster([binary] * 6, cluster_node_timeout=timeout, repl_diskless_sync_delay=0, **options).start()
     cluster.create(replicas=1)
     settled(cluster)
     return cluster
 
 
 def measure(timeout, args):
-    kinds = {"skein": skein_binary(), "redis": reference_binary()}
+    kinds = {"skein": skein_binary(), "async": skein_binary(), "redis": reference_binary()}
     if args.only_skein:
         del kinds["redis"]
     random_source = random.Random(args.seed)
     clusters, samples = {}, {kind: [] for kind in kinds}
     try:
         for kind, binary in kinds.items():
-            clusters[kind] = make(binary, timeout)
+            clusters[kind] = make(binary, timeout, sync_replication="no" if kind == "async" else None)
         for number in range(args.trials):
             for kind, cluster in clusters.items():
                 seconds, victim = trial(cluster, random_source, number)
                 samples[kind].append(seconds)
                 print(f"  {kind:6} {seconds:7.3f}", file=sys.stderr, flush=True)
-                if kind == "skein" and seconds > timeout / 1000 + WORST_BOUND:
+                if kind != "redis" and seconds > bounds(kind, timeout)[1]:
                     explain(cluster, victim)
                 victim.start()
                 settled(cluster)
@@ -150,13 +156,13 @@ def report(timeout, samples):
     good = True
     for kind, figures in samples.items():
         median, worst = statistics.median(figures), max(figures)
-        over = [each - timeout / 1000 for each in (median, worst)]
         verdict = ""
-        if kind == "skein":
-            met = over[0] <= MEDIAN_BOUND and over[1] <= WORST_BOUND
+        if kind != "redis":
+            median_bound, worst_bound = bounds(kind, timeout)
+            met = median <= median_bound and worst <= worst_bound
             good &= met
-            verdict = f"   bounds +{MEDIAN_BOUND} +{WORST_BOUND}  {'met' if met else 'MISSED'}"
-        print(f"  {kind:6} median {median:.3f} (+{over[0]:.3f})  worst {worst:.3f} (+{over[1]:.3f}){verdict}")
+            verdict = f"   bounds {median_bound:.2f} {worst_bound:.2f}  {'met' if met else 'MISSED'}"
+        print(f"  {kind:6} median {median:.3f}  worst {worst:.3f}{verdict}")
         print(f"         {' '.join(f'{each:.3f}' for each in figures)}", flush=True)
     return good
 

@@ -54,6 +54,7 @@ def find_shard(servers: list[Server], copies: int, synchronous: bool) -> Deploym
         info = server.info()
         replicas = [other for other in servers if other.info("replication").items() >=
                     {"master_port": str(server.port), "master_host": server.host, "master_link_status": "up"}.items()]
+        synchronous = synchronous or info.get("sync_replication_state", "off") != "off"
         if len(replicas) == copies - 1 and (not synchronous or info.get("sync_replicas_in_sync") == str(copies - 1)):
             return Deployment(servers, server, replicas)
     return None
@@ -61,7 +62,7 @@ def find_shard(servers: list[Server], copies: int, synchronous: bool) -> Deploym
 
 @contextlib.contextmanager
 def deploy(binary: str, kind: str, tls: bool = False, production: bool = True) -> Iterator[Deployment]:
-    """With `production`, it starts Skein with the file in conf/. Otherwise it starts any server with asynchronous replicas."""
+    """With `production`, it starts Skein with the file in conf/. Otherwise it starts any server with its default replication."""
     if production:
         servers = make_servers(binary, kind, tls, {"arguments": [str(REPOSITORY / f"conf/production-{kind}.conf")], "cluster_secret": PASSWORD})
         for server in servers:

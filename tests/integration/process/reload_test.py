@@ -48,6 +48,17 @@ class Reload(unittest.TestCase):
         self.assertEqual(["10", str(2 << 30), "7", "200", "4"], [self.get(name) for name in ("hz", "maxmemory", "slowlog-max-len", "timeout", "databases")])
         self.assertEqual(([], ["timeout"], restart), self.reload())
 
+    def test_sync_replication_auto_is_reloaded_and_rewritten(self):
+        self.start("sync-replication no")
+        self.write("sync-replication auto")
+        self.assertEqual((["sync-replication"], [], []), self.reload())
+        self.assertEqual("auto", self.get("sync-replication"))
+        for value in "no", "auto":
+            self.client.ask("CONFIG", "SET", "sync-replication", value)
+            self.client.ask("CONFIG", "REWRITE")
+            self.restart()
+            self.assertEqual(value, self.get("sync-replication"))
+
     def restart(self):
         self.server.terminate()
         self.client = self.server.start().connect()

@@ -56,10 +56,19 @@ class OutsideACluster(unittest.TestCase):
         self.assertEqual(1, server.wait())
         self.assertIn("sync-replication requires cluster mode", server.log())
 
+    def test_auto_is_accepted_and_replicates_asynchronously(self):
+        with Server(sync_replication="auto", repl_diskless_sync_delay=0) as primary, Server(replicaof=[primary.host, primary.port]) as replica:
+            for value in "no", "auto":
+                self.assertEqual(OK, request(primary, "CONFIG", "SET", "sync-replication", value))
+            wait_info(replica, master_link_status="up")
+            pause(replica)
+            self.assertEqual(1, primary.ask("INCR", "key"))
+            self.assertNotIn("sync_replicas_in_sync", primary.info())
+
     def test_config_set_and_tokens_are_refused(self):
         with Server(min_sync_replicas=1) as server, server.connect() as client:
             self.assertRegex(client.request("CONFIG", "SET", "sync-replication", "yes"), b"^-ERR .*requires cluster mode")
-            self.assertEqual(b"no", client.ask("CONFIG", "GET", "sync-replication")[1][1])
+            self.assertEqual(b"auto", client.ask("CONFIG", "GET", "sync-replication")[1][1])
             self.assertEqual(1, client.ask("INCR", "key"))
             client.ask("REPLCONF", "sync-token", "1-2")
             self.assertRegex(client.request("PSYNC", "?", -1), b"^-NOMASTERLINK")

@@ -25,7 +25,7 @@ WITHOUT_NEW_DIRECTIVES = {"sync_replication": None, "cluster_failback": None, "c
 
 class Switching(SyncTest):
     def test_on_and_off_under_a_writer(self):
-        self.launch([None] * 4, sync_replication=None)
+        self.launch([None] * 4, sync_replication="no")
         self.form()
         self.assertEqual("off", self.primary.info()["sync_replication_state"])
         with self.counting() as counter:
@@ -167,6 +167,39 @@ class Upgrades(SyncTest):
                 counter.wait_progress()
                 wait_info(self.primary, sync_read_lease="held")
             self.kill_primary()
+
+    @unittest.skipUnless(os.environ.get("SKEIN_PREVIOUS"), "SKEIN_PREVIOUS is not set")
+    def test_from_the_previous_release_with_default_settings(self):
+        """The shard turns on when its own nodes are upgraded, and off when its replica is downgraded."""
+        self.launch([os.environ["SKEIN_PREVIOUS"]] * 4, save=[3600, 1], **WITHOUT_NEW_DIRECTIVES)
+        self.form()
+        with self.counting() as counter:
+            self.upgrade(self.replica)
+            self.fail_over()
+            self.cluster.settle()
+            self.assertEqual("off", self.primary.info()["sync_replication_state"])
+            self.upgrade(self.replica)
+            self.wait_in_sync()
+            counter.wait_progress()
+            # The voters still run the previous release, and the node timeout is longer than the wait for the failover.
+            self.primary.kill()
+            wait_info(self.replica, role="master")
+            counter.wait_progress()
+            self.primary.start()
+            self.wait_in_sync()
+
+            self.assertEqual(0, self.replica.terminate())
+            self.replica.binary = os.environ["SKEIN_PREVIOUS"]
+            self.replica.start()
+            for server in self.primary, self.replica:
+                wait_info(server, sync_replication_state="off")
+            self.cluster.settle()
+            self.fail_over()
+            counter.wait_progress()
+
+            for server in self.primary, *self.voters:
+                self.upgrade(server)
+            self.wait_in_sync()
 
     def test_a_member_returns_as_redis(self):
         """It keeps its node ID, but it can no longer acknowledge writes or grant the read lease."""

@@ -65,9 +65,13 @@ class Cluster:
         wait_until(lambda: have_agreed(servers or self.alive()), timeout, "all nodes to agree")
 
     def wait_replicated(self, timeout=30):
-        """Until the replicas have their first data set: while one loads it, redis-cli finds the nodes in disagreement."""
+        """Waits until the replicas have their first dataset, and have reconnected if their shards turn synchronous.
+
+        While a replica is loading, redis-cli finds the nodes in disagreement.
+        """
         def linked():
-            return all(server.info("replication").get("master_link_status", "up") == "up" for server in self.alive())
+            infos = [server.info() for server in self.alive()]
+            return all(each.get("master_link_status", "up") == "up" and each.get("sync_replication_state") != "pending" for each in infos)
 
         wait_until(linked, timeout, "the replicas to have their data")
 

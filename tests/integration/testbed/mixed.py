@@ -3,6 +3,7 @@
 from .clusters import Cluster, info, nodes, own_id, unless_loading
 from .replication import link_is_up, offset, replica_offset
 from .resp import Closed, parse_reply
+from .settling import check_in_sync
 from .waiting import wait_until
 
 
@@ -28,7 +29,7 @@ class MixedCluster(Cluster):
         return self
 
     def settle(self, timeout=40):
-        """Waits until all running nodes agree on roles and slots, and each replica has caught up with its primary."""
+        """Waits until all running nodes agree on roles and slots, and each replica has caught up and, if it can, is in sync."""
         try:
             wait_until(lambda: unless_loading(self._is_settled), timeout, "the cluster to settle")
         except AssertionError as error:
@@ -45,10 +46,16 @@ class MixedCluster(Cluster):
             wanted = offset(primary)
             return link_is_up(replica) and replica_offset(replica) >= wanted
 
+        def are_in_sync():
+            infos = {server: server.info() for server in self.alive()}
+            shards = {server: [other for other in infos if infos[other].get("master_port") == str(server.port)]
+                      for server in infos if infos[server]["role"] == "master"}
+            return not any(any(check_in_sync(primary, replicas, infos)) for primary, replicas in shards.items())
+
         views = [view(server) for server in self.alive()]
         return (all(each == views[0] for each in views) and
                 all(info(server)["cluster_state"] == "ok" for server in self.alive()) and
-                all(is_caught_up(server) for server in self.alive() if not is_primary(server)))
+                all(is_caught_up(server) for server in self.alive() if not is_primary(server)) and are_in_sync())
 
     def story(self):
         return "\n".join(f"== {server.binary} {server.address}\n{server.log()[-1800:]}" for server in self.servers)

@@ -8,7 +8,7 @@ from .servers import REPOSITORY
 
 PREVIOUS = os.environ.get("SKEIN_PREVIOUS", "")
 # The defaults that have changed since that release, with their old and new values. CHANGELOG.md has an upgrade step for each.
-CHANGED_DEFAULTS = {"acl-filter-keys": ("no", "yes"), "tls-verify-host": ("no", "auto")}
+CHANGED_DEFAULTS = {"acl-filter-keys": ("no", "yes"), "sync-replication": ("no", "auto"), "tls-verify-host": ("no", "auto")}
 
 
 def file_of_release(binary, path):

@@ -9,6 +9,7 @@ from .waiting import wait_until
 def settle(servers, timeout=30):
     """Waits until the nodes of a cluster or group agree on their roles, shard records and ports, and every replica follows its primary.
 
+    In a synchronous shard, and in one that is about to become synchronous, every suitable replica must also be in sync.
     `servers` must be able to reach each other, and must include the primary of each replica among them.
     A timeout names the first disagreement that remains.
     """
@@ -30,9 +31,8 @@ def _find_disagreements(servers):
     infos = {server: server.info() for server in servers}
     yield from (f"{server.address} is loading" for server, info in infos.items() if info["loading"] != "0")
     shards = yield from (_check_group if "group_name" in infos[servers[0]] else _check_cluster)(infos)
-    is_synchronous = all(info.get("sync_replication_state", "off") != "off" for info in infos.values())
     for primary, replicas in shards.items():
-        yield from _check_shard(primary, replicas, infos, is_synchronous)
+        yield from _check_shard(primary, replicas, infos)
 
 
 def _ask_cluster(server, subcommand):
@@ -90,14 +90,26 @@ def _check_group(infos):
     return {primaries[0]: replicas}
 
 
-def _check_shard(primary, replicas, infos, is_synchronous):
+def _check_shard(primary, replicas, infos):
     info = infos[primary]
     if info["role"] != "master" or sum("state=online" in value for name, value in info.items() if name.startswith("slave")) < len(replicas):
         yield f"not all replicas of {primary.address} are online"
     yield from (f"{each.address} has no link to its primary" for each in replicas if infos[each].get("master_link_status") != "up")
-    if is_synchronous:
-        if int(info["sync_replicas_in_sync"]) < len(replicas):
-            yield f"not all replicas of {primary.address} are in sync"
-        records = {each.address: (infos[each]["sync_replication_state"], infos[each]["sync_record"]) for each in (primary, *replicas)}
-        if set(records.values()) != {("on", info["sync_record"])}:
-            yield f"the shard records are {records}"
+    yield from check_in_sync(primary, replicas, infos)
+
+
+def check_in_sync(primary, replicas, infos):
+    """Yields what a synchronous shard still waits for. Turning on reconnects each replica once, before it joins the in-sync set."""
+    def state(server):
+        return infos[server].get("sync_replication_state", "off")
+
+    info = infos[primary]
+    # A shard with `sync-replication yes` may never turn on beside nodes without it, and one with `auto` needs a running replica.
+    if state(primary) == "off" or not (all(state(server) != "off" for server in infos) or (replicas and info["sync_unready_nodes"] == "0")):
+        return
+    unsuitable = sum(value.endswith(("state=asynchronous", "state=unsupported")) for name, value in info.items() if name.startswith("sync_node"))
+    if int(info["sync_replicas_in_sync"]) < len(replicas) - unsuitable:
+        yield f"not all replicas of {primary.address} are in sync"
+    records = {each.address: (state(each), infos[each].get("sync_record")) for each in (primary, *replicas)}
+    if state(primary) != "on" or sum(record != ("on", info["sync_record"]) for record in records.values()) > unsuitable:
+        yield f"the shard records are {records}"

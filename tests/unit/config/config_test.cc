@@ -210,6 +210,18 @@ TEST(ConfigSet, SensitiveValues) {
   EXPECT_EQ(sensitive_positions(unquoted), (std::vector<std::size_t>{1, 2}));
 }
 
+TEST(ConfigSet, NodeQuorumNeedsSyncReplicationYes) {
+  Config config;
+  ASSERT_TRUE(config.set("cluster-enabled", "yes"));
+  const auto refused = testing::HasSubstr("requires sync-replication yes");
+  EXPECT_THAT(reply(config, {"cluster-quorum", "nodes"}), refused);
+  EXPECT_EQ(reply(config, {"sync-replication", "yes", "cluster-quorum", "nodes"}), "+OK");
+  EXPECT_THAT(reply(config, {"sync-replication", "auto"}), refused);
+  EXPECT_EQ(config->sync_replication, SyncMode::kYes);
+  EXPECT_EQ(reply(config, {"sync-replication", "auto", "cluster-quorum", "primaries"}), "+OK");
+  EXPECT_EQ(config->sync_replication, SyncMode::kAuto);
+}
+
 TEST(ConfigGet, NamesGlobsAliasesAndCase) {
   Config config;
   const auto get = [&](std::vector<std::string_view> patterns) { return get_matching(config, patterns); };

@@ -324,6 +324,21 @@ TEST(Load, SentinelMode) {
   EXPECT_TRUE(loaded->warnings.empty());
 }
 
+TEST(Parse, SyncReplicationAutoIsTheDefaultAndIsAcceptedEverywhere) {
+  for (const std::string line : {"", "sync-replication auto\n", "sync-replication AUTO\n"}) {
+    EXPECT_EQ(parsed(line).config->sync_replication, SyncMode::kAuto);
+    EXPECT_FALSE(parsed(line).config->may_replicate_synchronously());
+    EXPECT_TRUE(parsed(line + "cluster-enabled yes\n").config->may_replicate_synchronously());
+    EXPECT_EQ(parsed(line + "group-name g\n").config->sync_replication, SyncMode::kYes);
+    EXPECT_EQ(parsed("group-name g\n" + line).config->sync_replication, SyncMode::kYes);
+    EXPECT_THAT(refusal(line + "cluster-enabled yes\ncluster-quorum nodes\n"),
+                HasSubstr("requires sync-replication yes"));
+  }
+  EXPECT_FALSE(parsed("cluster-enabled yes\nsync-replication no\n").config->may_replicate_synchronously());
+  EXPECT_THAT(refusal("sync-replication yes\n"), HasSubstr("requires cluster mode"));
+  EXPECT_THAT(refusal("sync-replication always\n"), HasSubstr("no, yes, auto"));
+}
+
 // The lines of the five tutorials as they are printed.
 TEST(Parse, TutorialLines) {
   parsed(

@@ -83,6 +83,25 @@ TEST_F(NextStarts, AnExplicitProtectedModeOutlastsTheImagesDefault) {
   EXPECT_FALSE(config_->admits_private_addresses);
 }
 
+TEST_F(NextStarts, SyncReplicationKeepsEachValue) {
+  start("cluster-enabled yes\n");
+  expect_the_same_after_a_restart();
+  // Release 0.4.0 refuses `auto`, so a rewrite must not add it.
+  EXPECT_FALSE(text_.contains("sync-replication")) << text_;
+  for (const std::string_view mode : {"no", "auto", "yes", "auto"}) {
+    set("sync-replication", mode);
+    expect_the_same_after_a_restart();
+    EXPECT_EQ(value("sync-replication"), mode);
+  }
+}
+
+TEST_F(NextStarts, SyncReplicationAutoMeansYesInAGroup) {
+  start("group-name g\nsync-replication auto\n");
+  set("sync-replication", "auto");
+  EXPECT_EQ(value("sync-replication"), "yes");
+  expect_the_same_after_a_restart();
+}
+
 TEST_F(NextStarts, SavePointsOfAnIncludedFileDoNotAddUp) {
   files_["inc.conf"] = "save 900 1\nsave 60 5\n";
   for (const std::string text :
