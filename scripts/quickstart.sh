@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Starts a cluster from a checkout or the release tarball: three primaries and their replicas on
-# 127.0.0.1:7000-7005, their files in ./quickstart. A new cluster uses conf/production-cluster.conf
+# 127.0.0.1:7000-7005, their files in ./quickstart. A new cluster has the default replication settings,
 # and replies as Redis 7.4 does, with JSON and Bloom filters enabled.
 # If this directory is read-only, the files are in skein-quickstart-<user ID> under $TMPDIR or /tmp.
 # Each node serves the dashboard and its metrics on its port + 20000.
@@ -21,8 +21,8 @@ if [ ! -w "$root" ] && [ ! -w "$folder" ]; then
   fi
   [ -d "$folder" ] || needs_private_folder=yes
 fi
-# These files record the settings with which the cluster was created. A cluster that an earlier
-# version of this script created may lack them, and then keeps the server's defaults.
+# These files record the settings with which the nodes were created. Where one is missing, the
+# server's defaults apply.
 settings_file=$folder/production.conf
 version_file=$folder/redis-compat-version
 modules_file=$folder/builtin-modules
@@ -168,7 +168,7 @@ check_password() {
 answers() { [ "$(ask "$1" ping)" = PONG ]; }
 info_says() { [[ $(ask "$1" cluster info) == *"$2"* ]]; }
 
-# Fails if the node is a primary with sync-replication whose replicas are not all in sync yet.
+# Fails if the node is a synchronous primary whose replicas are not all in sync yet.
 replicas_in_sync() {
   local info
   info=$(ask "$1" info replication cluster) || return 1
@@ -284,8 +284,11 @@ if [ -e "$prebuilt_server" ] && [ ! -e "$root/CMakeLists.txt" ]; then server=$pr
 
 if [ "$existing_nodes" = 0 ]; then
   [ -z "${needs_private_folder:-}" ] || mkdir -m 700 "$folder"
-  install -D -m 644 "$root/conf/production-$kind.conf" "$settings_file"
-  [ "$kind" = cluster ] || touch "$group_marker"
+  mkdir -p "$folder"
+  if [ "$kind" = group ]; then
+    install -m 644 "$root/conf/production-group.conf" "$settings_file"
+    touch "$group_marker"
+  fi
   echo 7.4 >"$version_file"
   echo json bloom >"$modules_file"
   [ -z "$shares_settings" ] || (umask 077 && od -An -N32 -vtx1 /dev/urandom | tr -d ' \n' >"$secret_file")

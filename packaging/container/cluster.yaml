@@ -9,7 +9,7 @@ name: skein-cluster
 x-node: &node
   image: skein
   restart: unless-stopped
-  # Add --sync-replication yes --cluster-quorum nodes to lose no acknowledged write in a failover, and to let replicas vote.
+  # Add --sync-replication yes --cluster-quorum nodes to lose no acknowledged write after several faults either, and to let replicas vote.
   # Add --redis-compat-version 7.4 to report Redis 7.4 instead of 7.0. See docs/reference/redis-versions.md.
   command: >-
     --cluster-enabled yes --appendonly yes

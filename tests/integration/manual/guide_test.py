@@ -91,20 +91,19 @@ class Guide(unittest.TestCase):
             redis-cli -p "$(redis-cli -p 7303 sentinel get-master-addr-by-name mymaster | tail -n 1)" -n 3 mset a 1 b 2 | grep -x OK
         """ + production_checks("group", 7300))
 
-    def test_quickstart_waits_for_synchronous_replicas_and_keeps_its_settings(self):
+    def test_quickstart_uses_the_default_and_waits_for_synchronous_replicas(self):
         self.run_script("""
             scripts/quickstart.sh
             for port in {7000..7002}; do redis-cli -p $port info cluster | grep sync_replicas_in_sync:1; done
-            echo appendonly no >>conf/production-cluster.conf
             pid=$(cat quickstart/7003/server.pid)
             kill -9 $pid
             tail --pid $pid -f /dev/null
             scripts/quickstart.sh
             for port in {7000..7002}; do redis-cli -p $port info cluster | grep sync_replicas_in_sync:1; done
-            redis-cli -p 7003 info cluster | grep ^sync_quorum:nodes
+            redis-cli -p 7003 config get sync-replication | grep -x auto
             redis-cli -p 7003 config get builtin-modules | grep -x 'json bloom'
             for port in {7000..7005}; do redis-cli -p $port info server | grep '^redis_version:7\\.4\\.'; done
-        """ + production_checks("cluster", 7003))
+        """)
 
     def test_quickstart_in_a_read_only_directory(self):
         self.run_script("""
@@ -150,9 +149,10 @@ class Guide(unittest.TestCase):
     def test_quickstart_does_not_change_the_settings_of_an_existing_cluster(self):
         self.run_script("""
             mkdir -p quickstart/{7000..7005}
+            cp conf/production-cluster.conf quickstart/production.conf
             scripts/quickstart.sh --cluster-settings 2>&1 | grep 'created without'
             scripts/quickstart.sh
-            for port in {7000..7005}; do redis-cli -p $port info cluster | grep sync_replication_state:off; done
+            for port in {7000..7005}; do redis-cli -p $port info cluster | grep sync_quorum:nodes; done
             redis-cli -p 7000 json.get k | grep -c builtin-modules
             for port in {7000..7005}; do redis-cli -p $port info server | grep '^redis_version:7\\.0\\.'; done
         """)
