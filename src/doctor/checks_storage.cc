@@ -141,9 +141,10 @@ std::optional<Problem> tail_was_discarded(const NodeCondition& node) {
   if (!node.discarded_tail) return std::nullopt;
   return Problem{
       describe_discarded(*node.discarded_tail),
-      node.discarded_tail->copy.empty()
-          ? "none is needed; with sync-replication, an automatic failover loses only unacknowledged writes"
-          : kUseKeptCopy};
+      !node.discarded_tail->copy.empty() ? kUseKeptCopy
+      : node.safeguards.is_automatic
+          ? "none is needed if the shard had a replica in sync, because a failover then loses only unacknowledged writes. Otherwise acknowledged writes may be lost"
+          : "none is needed; with sync-replication, an automatic failover loses only unacknowledged writes"};
 }
 
 std::optional<Problem> restored_file_is_not_served(const NodeCondition& node) {

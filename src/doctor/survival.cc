@@ -6,18 +6,26 @@ namespace skein {
 
 namespace {
 
-std::string_view describe_writes(HostLoss outcome) {
-  if (outcome == HostLoss::kSurvived) return "with every acknowledged write";
-  if (outcome == HostLoss::kSurvivedWhileInSync) {
-    return "with every acknowledged write, as long as each primary has a replica in sync on another host (three "
-           "copies on three hosts with min-sync-replicas 1 would need no such condition)";
+std::string describe_writes(const Safeguards& node, const LossPrediction& loss) {
+  if (loss.outcome == HostLoss::kSurvived) return "with every acknowledged write";
+  if (loss.outcome == HostLoss::kSurvivedWhileInSync) {
+    return fmt::format(
+        "with every acknowledged write, as long as each primary has a replica in sync on another host (three "
+        "copies on three hosts with {}min-sync-replicas 1 would need no such condition)",
+        node.is_synchronous ? "" : "sync-replication yes and ");
   }
+  if (!loss.reason.empty()) return "but can lose the latest writes, because " + loss.reason;
   return "but can lose the latest writes (sync-replication yes on every node would keep them)";
 }
 
-HostLoss best_outcome(const Safeguards& node) {
-  if (!node.is_synchronous) return HostLoss::kLosesWrites;
-  return node.needs_replica ? HostLoss::kSurvived : HostLoss::kSurvivedWhileInSync;
+LossPrediction predict_best(const Safeguards& node) {
+  if (node.is_synchronous) return {node.needs_replica ? HostLoss::kSurvived : HostLoss::kSurvivedWhileInSync};
+  if (!node.is_automatic) return {HostLoss::kLosesWrites};
+  if (!node.prevents_sync) return {HostLoss::kSurvivedWhileInSync};
+  return {.outcome = HostLoss::kLosesWrites,
+          .reason =
+              "a replica that accepts writes or evicts keys by itself keeps its shard asynchronous "
+              "(replica-read-only yes and replica-ignore-maxmemory yes would keep them)"};
 }
 
 std::string describe_restart(const Safeguards& node) {
@@ -57,8 +65,9 @@ std::string describe_loss(const Safeguards& safeguards, const LossPrediction& lo
   const std::string_view kind = safeguards.kind == Safeguards::Kind::kGroup ? "group" : "cluster";
   const std::string_view unit = loss.is_zone ? "zone" : "host";
   const std::string_view on = loss.is_zone ? "in" : "on";
-  const auto survives = [&](HostLoss outcome) {
-    return fmt::format("{} survives the loss of any one {}, {}", kind, unit, describe_writes(outcome));
+  const auto survives = [&](const LossPrediction& prediction) {
+    return fmt::format("{} survives the loss of any one {}, {}", kind, unit,
+                       describe_writes(safeguards, prediction));
   };
   const auto stops = [&](std::string_view reason, std::string_view fix) {
     return fmt::format("The loss of one {} can stop this {}, because {} ({})", unit, kind, reason, fix);
@@ -66,10 +75,10 @@ std::string describe_loss(const Safeguards& safeguards, const LossPrediction& lo
   switch (loss.outcome) {
     case HostLoss::kUnknown:
       return "If its copies and votes are spread over three or more hosts, this " +
-             survives(best_outcome(safeguards));
+             survives(predict_best(safeguards));
     case HostLoss::kSurvived:
     case HostLoss::kSurvivedWhileInSync:
-    case HostLoss::kLosesWrites: return "This " + survives(loss.outcome);
+    case HostLoss::kLosesWrites: return "This " + survives(loss);
     case HostLoss::kNoRestart:
       return fmt::format(
           "This {} would not recover from the loss of one {}, because {} would not restart with its data (see CLUSTER DOCTOR there)",
@@ -81,8 +90,8 @@ std::string describe_loss(const Safeguards& safeguards, const LossPrediction& lo
       return stops("too few votes would remain",
                    safeguards.replicas_vote
                        ? fmt::format("add a node with cluster-witness yes {} another {}", on, unit)
-                       : fmt::format("spread the primaries over three {}s, or use cluster-quorum nodes",
-                                     unit));
+                       : fmt::format("spread the primaries over three {}s, or use {}cluster-quorum nodes",
+                                     unit, safeguards.is_synchronous ? "" : "sync-replication yes with "));
     case HostLoss::kObstacle:
       return stops(fmt::format("{} is not fit to take over: {}", loss.node, describe(loss.obstacle).cause),
                    describe(loss.obstacle).fix);

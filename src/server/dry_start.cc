@@ -17,6 +17,7 @@
 #include <skein/server/cluster/start_check.h>
 #include <skein/server/config_files.h>
 #include <skein/server/process/system_checks.h>
+#include <skein/server/replication/primary_calls.h>
 #include <skein/server/sentinel/config_lines.h>
 #include <skein/tls/context.h>
 
@@ -87,6 +88,8 @@ Safeguards safeguards_of(const Settings& settings, bool is_in_group) {
   return {.kind = settings.cluster_enabled ? Safeguards::Kind::kCluster : Safeguards::Kind::kGroup,
           .storage = storage_of(settings),
           .is_synchronous = settings.sync_replication == SyncMode::kYes,
+          .is_automatic = settings.sync_replication == SyncMode::kAuto,
+          .prevents_sync = may_diverge(settings) && !settings.cluster_replica_no_failover,
           .needs_replica = settings.min_sync_replicas > 0,
           .replicas_vote = settings.cluster_quorum == ClusterQuorum::kNodes,
           .is_cache = settings.cluster_replace_by_hostname};

@@ -145,7 +145,8 @@ FINDING(kMinority, kCritical, "Too few primaries are reachable",
 FINDING(kSyncNoQuorum, kCritical, "A shard has lost its quorum",
         "Too few of a shard's acceptors answer, or can write their `cluster-config-file`. The shard may still "
         "serve, but it can neither fail over nor continue without a failed replica. Every node reports this "
-        "after about five seconds, and a node that is attempting such a change after one second.",
+        "after about five seconds, and a node that is attempting such a change after one second. With "
+        "`sync-replication auto`, a primary that reaches most primaries replaces the lost acceptors by itself.",
         kNoQuorum, kOutage, kVoters)
 FINDING(kFailedPrimary, kCritical, "A failed primary has not been replaced",
         "A primary is marked FAIL and [still owns "
@@ -154,7 +155,8 @@ FINDING(kFailedPrimary, kCritical, "A failed primary has not been replaced",
 FINDING(kSyncNoPrimary, kCritical, "A synchronous shard has no primary",
         "A synchronous shard [has no primary](../guide/troubleshooting.md#when-a-shard-stays-down). The "
         "members with the newest writes are unreachable, are [recovering from a "
-        "restart](../internals/recovery.md#waits), or cannot reach most acceptors.",
+        "restart](../internals/recovery.md#waits), or cannot reach most acceptors. With `sync-replication "
+        "auto`, the fix says whether the shard continues by itself, which can lose acknowledged writes.",
         kAbsence, kOutage, kShard)
 FINDING(kHoldingBack, kCritical, "A restarted primary is waiting for newer data",
         "This primary restarted empty, or with older data than one of its replicas. It "
@@ -234,7 +236,8 @@ FINDING(kAwaitingReplica, kWarning, "A shutdown is waiting for a replica",
         kAbsence, kNone, kShard)
 FINDING(kSyncReplicaOut, kWarning, "A replica is not in the in-sync set",
         "A replica is [not in the in-sync set](cluster.md#synchronous-replicas). If another replica is in "
-        "sync, the finding is only a notice.",
+        "sync, the finding is only a notice. With `sync-replication auto`, replicas that [may not "
+        "join](#ksyncnotactive) are left out.",
         kUnsynced)
 FINDING(kReplicaWithoutData, kWarning, "A replica has no data",
         "A replica has none of its primary's data, so it cannot take over.",
@@ -342,7 +345,12 @@ FINDING(kWritesLacking, kWarning, "A replica has skipped writes",
         "that failed because its keys had different contents. Elections do not take that into account. A full "
         "sync clears the finding; to force one, restart the replica without its data files.")
 FINDING(kSyncNotActive, kWarning, "Synchronous replication is not active",
-        "Synchronous replication does not protect this shard yet, or the listed nodes lack it.")
+        "With `sync-replication yes`, this shard is not protected yet, or the listed nodes lack that value.\n\n"
+        "With `auto`, the named nodes [keep shards asynchronous](info.md#synchronous-replication). The finding "
+        "is a warning for a replica that is writable or far away. It is only a notice for Redis, Valkey, Skein "
+        "0.4.0 and `sync-replication no`, and on a primary whose start takes over 10 seconds besides the full "
+        "syncs. It leaves out replicas with `cluster-replica-no-failover yes`, and shards whose nodes all have "
+        "`sync-replication no`.")
 FINDING(kReplicaLacksModule, kWarning, "A replica lacks a module",
         "Clients cannot create JSON documents or Bloom filters, because a current or former replica [could "
         "not load them](modules.md#upgrades-and-other-servers).")
@@ -411,7 +419,7 @@ FINDING(kSettingsDiffer, kNotice, "Safety settings differ between nodes",
         "checked:\n\n"
         "| Nodes | Directives |\n"
         "|---|---|\n"
-        "| All | `sync-replication`, `cluster-quorum`, `cluster-node-timeout` |\n"
+        "| All | `sync-replication` (`auto` and `no` may be mixed), `cluster-quorum`, `cluster-node-timeout` |\n"
         "| All but witnesses | `min-sync-replicas`, `sync-recovery-timeout`, `appendonly`, `appendfsync`, "
         "`save`, `maxmemory-policy`, `min-replicas-to-write`, `min-replicas-max-lag`, "
         "`cluster-require-full-coverage`, `cluster-allow-reads-when-down`, `cluster-replica-validity-factor`, "
@@ -431,7 +439,7 @@ FINDING(kReplacementWaiting, kNotice, "A cache is waiting for nodes before it he
         "but a node that may have data has neither answered nor been replaced. On Kubernetes, look for pods "
         "that are pending or stuck in termination.")
 FINDING(kNoAof, kNotice, "Synchronous replication runs without an AOF",
-        "Replication is synchronous, but this node has no AOF. Witnesses and caches with "
+        "This node has `sync-replication yes`, but no AOF. Witnesses and caches with "
         "`cluster-replace-by-hostname yes` do not get this notice.")
 FINDING(kPlaintextAccepted, kWarning, "Only some nodes accept plaintext clients",
         "Some nodes accept only TLS clients, but the named ones also accept plaintext.")

@@ -22,8 +22,10 @@ struct Safeguards {
 
   Kind kind = Kind::kStandalone;
   Storage storage = Storage::kNone;
-  bool is_synchronous = false;
-  bool needs_replica = false;  // min-sync-replicas is at least 1.
+  bool is_synchronous = false;  // sync-replication yes
+  bool is_automatic = false;    // sync-replication auto
+  bool prevents_sync = false;   // As a replica, this node would keep an automatic shard asynchronous.
+  bool needs_replica = false;   // min-sync-replicas is at least 1.
   bool replicas_vote = false;
   bool is_cache = false;  // cluster-replace-by-hostname
 };
@@ -50,6 +52,8 @@ struct LossPrediction {
   Obstacle obstacle = Obstacle::kNone;
   std::string lost{};    // The host or zone whose loss has this outcome, if it is a particular one.
   bool is_zone = false;  // The prediction is for the loss of a zone.
+  std::string
+      reason{};  // Why kLosesWrites applies in spite of `sync-replication auto`. It follows "because".
 
   [[nodiscard]] bool is_survived() const { return outcome <= HostLoss::kLosesWrites; }
 };

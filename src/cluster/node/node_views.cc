@@ -37,8 +37,11 @@ std::string NodeViews::doctor_text(Now now) const { return format_report(diagnos
 ShardOutages NodeViews::shard_outages(MonoTime now) const { return member_->findings.shard_outages(now); }
 
 LossPrediction NodeViews::predict_loss(bool of_zone) const {
-  return member::predict_loss(member_->knowledge(), member_->tables(), member_->records, of_zone);
+  return member::predict_loss(member_->knowledge(), member_->tables(), member_->records, member_->sync_report,
+                              of_zone);
 }
+
+std::vector<ShardGuarantee> NodeViews::guarantees() const { return member_->sync_report.guarantees(); }
 
 std::uint64_t NodeViews::replacement_takeovers() const { return member_->replacement.takeovers(); }
 

@@ -34,6 +34,7 @@ void cluster_doctor(Call& call) {
   }
   DoctorReport report = diagnose(own, services.cluster->views.doctor_report(call.now));
   report.survival = describe_survival(own.safeguards, services.cluster->views.predict_loss());
+  report.guarantees = services.cluster->views.guarantees();
   answer(call, report);
 }
 

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include <skein/cluster/node/diagnosis/doctor_report.h>
+#include <skein/cluster/node/sync/commit.h>
 #include <skein/doctor/condition.h>
 
 namespace skein {
@@ -44,6 +45,13 @@ std::string to_json(const DoctorReport& report) {
     decisions.push_back(
         {{"unix_ms", decision.at.value}, {"verdict", decision.verdict}, {"text", decision.text}});
   }
+  Json guarantees = Json::array();
+  for (const ShardGuarantee& shard : report.guarantees) {
+    guarantees.push_back({{"primary", shard.primary.view()},
+                          {"state", name_of(shard.status.state)},
+                          {"node", shard.status.node ? Json(shard.status.node->view()) : Json()},
+                          {"reason", shard.reason}});
+  }
   return dump_json({{"id", report.id.view()},
                     {"ip", report.ip},
                     {"port", report.port},
@@ -55,6 +63,7 @@ std::string to_json(const DoctorReport& report) {
                     {"current_epoch", report.current_epoch.value},
                     {"findings", list_findings(report.findings)},
                     {"survival", report.survival},
+                    {"guarantees", std::move(guarantees)},
                     {"decisions", std::move(decisions)}});
 }
 

@@ -52,9 +52,25 @@ void write_lease(const InfoSource& from, InfoText& to) {
   to.state("recovery_state", from.services.cluster->views.recovery_state(), gauge("skein_recovery_state"));
 }
 
+void write_guarantee(const SyncInfo& sync, const Topology& topology, InfoText& to) {
+  to.state("sync_guarantee", name_of(sync.guarantee.state), gauge("skein_sync_guarantee"));
+  if (const NodeIndex index = sync.guarantee.node ? topology.find(*sync.guarantee.node) : kNoNode;
+      !index.is_none()) {
+    const Node& node = topology.node(index);
+    const std::string address = fmt::format("{}:{}", node.address.ip, node.address.port);
+    to.field("sync_guarantee_node", fmt::format("id={},addr={}", node.id.view(), address));
+    if (to.metrics() != nullptr) {
+      to.metrics()->add(gauge("skein_sync_guarantee_node"), "The node that prevents this shard's guarantee",
+                        1, format_labels({{"id", node.id.view()}, {"address", address}}));
+    }
+  }
+  to.field("sync_possible_losses", sync.possible_losses, counter("skein_sync_possible_losses_total"));
+}
+
 void write_sync_replication(const InfoSource& from, InfoText& to) {
   const SyncInfo sync = from.services.cluster->views.sync_info();
   to.state("sync_replication_state", name_of(sync.state), gauge("skein_sync_replication_state"));
+  write_guarantee(sync, from.services.cluster->topology(), to);
   if (sync.state == SyncInfo::State::kOff) return;
   to.field("sync_replicas_in_sync", sync.replicas_in_sync, gauge("skein_sync_replicas_in_sync"));
   to.field("sync_replica_stalls", sync.stalls, counter("skein_sync_replica_stalls_total"));

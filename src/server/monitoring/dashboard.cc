@@ -70,8 +70,11 @@ void add_replication(const Services& services, DashboardJson& to) {
 
 void add_cluster_activity(const Services& services, DashboardJson& to) {
   const ClusterNode& node = *services.cluster;
-  if (const SyncInfo sync = node.views.sync_info(); !sync.nodes.empty())
-    to["in_sync"] = !sync.awaits_membership;
+  if (const SyncInfo sync = node.views.sync_info(); !sync.nodes.empty()) {
+    to["in_sync"] = std::ranges::any_of(sync.nodes, [&](const SyncInfo::Node& each) {
+      return each.id == node.id() && (each.state == "primary" || each.state == "in-sync");
+    });
+  }
   if (const MigrationJob* const job = node.migrator().current_job(); job != nullptr && job->is_export) {
     to["migration"] = {{"slots", describe_slots(job->slots)},
                        {"target", job->target.view()},
@@ -168,6 +171,7 @@ std::string Dashboard::cluster_nodes(Now now) const {
     ranges[owner.value].push_back({first.value, last.value});
   const ShardOutages outages = cluster.views.shard_outages(now.mono);
   const std::vector<NodeId> silent = find_silent_ids(cluster, now);
+  const std::vector<ShardGuarantee> guarantees = cluster.views.guarantees();
   std::string list;
   topology.for_each_node([&](NodeIndex index, const Node& node) {
     if (node.in_handshake()) return;
@@ -197,6 +201,9 @@ std::string Dashboard::cluster_nodes(Now now) const {
     if (record != nullptr && record->claim) {
       for (const NodeId& acceptor : record->acceptors) row["acceptors"].push_back(acceptor.view());
     }
+    if (const auto shard = std::ranges::find(guarantees, node.id, &ShardGuarantee::primary);
+        shard != guarantees.end())
+      row["guarantee"] = {{"state", name_of(shard->status.state)}, {"reason", shard->reason}};
     list += list.empty() ? '[' : ',';
     list += dump_with(row, "summary", index == kSelf ? own_summary() : has_summary ? peer->summary : "");
   });

@@ -35,7 +35,10 @@ bool is_primary_up_on_bus(const ClusterNode* node) {
 Readiness ServiceStatus::readiness() const {
   const Replication& replication = parts_.replication;
   const ClusterNode* const node = parts_.role.is_in_cluster() ? &parts_.role.cluster().node() : nullptr;
-  const bool is_link_down = parts_.role.is_replica() && !replication.is_link_up();
+  const SyncInfo sync = node != nullptr && parts_.role.is_replica() ? node->views.sync_info() : SyncInfo{};
+  // A replica that was ready stays so while it reconnects for its shard's change of mode.
+  const bool is_switching = sync.is_switching && replication.has_replica_data();
+  const bool is_link_down = parts_.role.is_replica() && !replication.is_link_up() && !is_switching;
   return decide_readiness(
       {.is_stopping = parts_.stopping.is_final || parts_.stopping.ending.is_under_way(),
        .is_loading = parts_.loading.shuts_gate(),
@@ -44,8 +47,8 @@ Readiness ServiceStatus::readiness() const {
        .is_link_down = is_link_down,
        .has_data = is_link_down && replication.has_replica_data(),
        .is_primary_down = is_link_down && replication.is_primary_down() && !is_primary_up_on_bus(node),
-       .awaits_membership = node != nullptr && replication.is_link_up() && !replication.has_diverged() &&
-                            node->views.sync_info().awaits_membership});
+       .awaits_membership = sync.awaits_membership && !is_switching && replication.is_link_up() &&
+                            !replication.has_diverged()});
 }
 
 std::string_view ServiceStatus::state() const {
@@ -59,6 +62,8 @@ std::string_view ServiceStatus::state() const {
   }
   const Role& role = parts_.role;
   if (role.is_sentinel()) return "Ready: a Sentinel";
+  if (role.is_replica() && role.is_in_cluster() && role.cluster().node().views.sync_info().is_switching)
+    return "Ready, but not safe to restart: a replica whose shard is changing its replication mode";
   if (role.is_replica() && !parts_.replication.is_link_up())
     return "Ready, but not safe to restart: a replica whose primary is down";
   if (role.is_in_cluster() && role.cluster().node().state() != ClusterState::kOk &&

@@ -337,6 +337,10 @@ TEST_F(ClusterCommands, DoctorTellsFindingsWithTheirCures) {
   EXPECT_THAT(json,
               HasSubstr(R"("verdict":"kAddedByOperator","text":"slots 0-16383 now belong to this node)"));
   EXPECT_THAT(json, HasSubstr(R"("severity":)"));
+  EXPECT_THAT(json, HasSubstr(R"("state":"turned-off","node":")"));
+  EXPECT_THAT(run("INFO", "cluster"),
+              AllOf(HasSubstr("sync_replication_state:off\r\nsync_guarantee:turned-off\r\n"),
+                    HasSubstr("sync_possible_losses:0\r\n")));
   EXPECT_THAT(run("INFO", "cluster"), HasSubstr("cluster_write_lease_held:"));
   EXPECT_THAT(run("INFO", "cluster"), HasSubstr("cluster_doctor_findings:"));
   actions.told_condition.aof_error = "No space left on device";

@@ -39,6 +39,7 @@ Findings own_primary_link(const Patient& p) {
   // A copy that comes is what a new replica is to have; one that comes again and again in vain is not.
   if ((p.data.awaits_full_sync || has_just_begun(p, kSelf)) && p.data.sync_trouble.empty()) return {};
   const Node& primary = p.topology.node(self.primary);
+  if (p.is_switching && !primary.is_flagged()) return {};
   const bool never = p.data.primary_silence == milliseconds::max();
   std::string text = fmt::format("this replica's link to its primary {} is down", name_node(primary));
   if (never) {
@@ -119,7 +120,8 @@ Findings lagging_replicas(const Patient& p) {
 // As the primary itself sees it: whose connection it has, and who is online.
 Findings missing_links(const Patient& p) {
   // A primary that holds back lets no replica copy from it.
-  if (!p.topology.self().is_voter() || !p.data.replicas_in_sync || p.holding_back) return {};
+  if (!p.topology.self().is_voter() || !p.data.replicas_in_sync || p.holding_back || p.is_switching)
+    return {};
   const Nodes replicas = nodes_that(p, [&](NodeIndex index, const Node& node) {
     return node.primary == kSelf && is_settled(node) && !node.is_flagged() && !has_just_begun(p, index);
   });

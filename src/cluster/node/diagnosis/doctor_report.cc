@@ -2,6 +2,8 @@
 #include <skein/cluster/node/diagnosis/doctor_report.h>
 
 #include <iterator>
+#include <map>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -11,6 +13,32 @@
 #include "time_text.h"
 
 namespace skein {
+
+namespace {
+
+// Returns one line for each group of shards that have the same state for the same reason.
+std::string format_guarantees(const std::vector<ShardGuarantee>& shards) {
+  std::map<std::pair<insync::Guarantee, std::string_view>, std::vector<std::string_view>> groups;
+  for (const ShardGuarantee& shard : shards)
+    groups[{shard.status.state, shard.reason}].push_back(shard.primary_name);
+  std::string text = "The guarantee that no single fault loses an acknowledged write:\n";
+  for (const auto& [key, primaries] : groups) {
+    const auto& [state, reason] = key;
+    const std::string where = groups.size() == 1
+                                  ? "every shard"
+                                  : fmt::format("the shard{} of {}", primaries.size() > 1 ? "s" : "",
+                                                doctor::list(primaries, std::identity{}));
+    fmt::format_to(std::back_inserter(text), "- It {} in {}, because {}.\n",
+                   state == insync::Guarantee::kHolds ? "holds"
+                   : state == insync::Guarantee::kOneHost
+                       ? "holds for the failure of a process, but not of a host,"
+                       : "is absent",
+                   where, reason);
+  }
+  return text;
+}
+
+}  // namespace
 
 std::string_view DoctorReport::role_name() const {
   if (is_witness) return "witness";
@@ -45,6 +73,7 @@ std::string format_report(const DoctorReport& report) {
                 state, report.nodes, report.primaries_with_slots, report.current_epoch.value);
   text += format_findings(report.findings);
   if (!report.survival.empty()) text += fmt::format("\n{}\n", report.survival);
+  if (report.group.empty() && !report.guarantees.empty()) text += "\n" + format_guarantees(report.guarantees);
   if (report.decisions.empty()) return text;
   text += "\nLast decisions (UTC), the newest at the end:\n";
   for (const auto& decision : report.decisions) {

@@ -27,31 +27,32 @@ auto Examination::look_at_self(MonoTime now, Look&& look) const {
   DataStatus data = data_;
   // A link that is new, to another primary perhaps, says nothing of how old the data is.
   if (self().is_replica()) data.primary_silence = data_age_.for_election(now);
-  return look(Patient{.topology = topology_,
-                      .health = health_,
-                      .settings = settings_,
-                      .state = shared_.state,
-                      .data = data,
-                      .write_lease_end = lease_.end(),
-                      .voted_out = lease_.voted_out(),
-                      .holding_back = uses_.guard_state.is_active(),
-                      .has_old_data = uses_.guard_state.has_old_data(),
-                      .recovery_wait = describe_recovery(),
-                      .links = [this](NodeIndex index) { return link_facts(index); },
-                      .lost_handshakes = uses_.decisions.lost_handshakes(),
-                      .twins = uses_.decisions.twins(),
-                      .not_formed = uses_.forming.obstacle() && !uses_.forming.is_waiting_spare()
-                                        ? &*uses_.forming.obstacle()
-                                        : nullptr,
-                      .started = shared_.started,
-                      .now = now,
-                      .quorum = uses_.quorum.record(),
-                      .is_cut_off = uses_.quorum.is_cut_off(),
-                      .exchange_advice = advise_exchange(),
-                      .shard_id = shared_.shard_id,
-                      .refuses_force =
-                          [this](NodeIndex replica) { return uses_.sync_report.is_outside_set(replica); },
-                      .own_rank = uses_.datasets.rank_of(kSelf)});
+  return look(
+      Patient{.topology = topology_,
+              .health = health_,
+              .settings = settings_,
+              .state = shared_.state,
+              .data = data,
+              .write_lease_end = lease_.end(),
+              .voted_out = lease_.voted_out(),
+              .holding_back = uses_.guard_state.is_active(),
+              .has_old_data = uses_.guard_state.has_old_data(),
+              .recovery_wait = describe_recovery(),
+              .links = [this](NodeIndex index) { return link_facts(index); },
+              .lost_handshakes = uses_.decisions.lost_handshakes(),
+              .twins = uses_.decisions.twins(),
+              .not_formed = uses_.forming.obstacle() && !uses_.forming.is_waiting_spare()
+                                ? &*uses_.forming.obstacle()
+                                : nullptr,
+              .started = shared_.started,
+              .now = now,
+              .quorum = uses_.quorum.record(),
+              .is_cut_off = uses_.quorum.is_cut_off(),
+              .exchange_advice = advise_exchange(),
+              .shard_id = shared_.shard_id,
+              .refuses_force = [this](NodeIndex replica) { return uses_.sync_report.refuses_force(replica); },
+              .own_rank = uses_.datasets.rank_of(kSelf),
+              .is_switching = uses_.sync_report.is_switching()});
 }
 
 std::vector<Diagnosis> Examination::findings(MonoTime now) const {

@@ -7,6 +7,8 @@
 #include <skein/cluster/gossip/judgement.h>
 #include <skein/cluster/node/diagnosis/doctor.h>
 
+#include "diagnosis/sync_report.h"
+
 namespace skein::member {
 
 namespace {
@@ -14,6 +16,7 @@ namespace {
 struct KnownState {
   const Knowledge& facts;
   const PeerTables& tables;
+  const SyncReport& report;
   PeerConditions conditions{facts, tables};
 };
 
@@ -29,7 +32,28 @@ struct ShardNodes {
   NodeIndex primary;
   std::span<const NodeIndex> replicas;
   const insync::Record* record = nullptr;
+  bool is_automatic = false;
+  std::string loss_reason{};  // Why the guarantee of `sync-replication auto` is absent, if it is.
 };
+
+ShardNodes describe_shard(const KnownState& known, const ShardRecords& records, NodeIndex primary,
+                          std::span<const NodeIndex> replicas) {
+  ShardNodes shard{primary, replicas, records.record_of(known.facts.topology().node(primary).id),
+                   known.report.is_automatic(primary, replicas)};
+  // Rule A3: without a replica in sync, an automatic shard fails over as an asynchronous one does.
+  if (shard.is_automatic && shard.record != nullptr && shard.record->members.size() == 1)
+    shard.record = nullptr;
+  if (!shard.is_automatic &&
+      (shard.record != nullptr || known.facts.settings.sync_replication != SyncMode::kAuto))
+    return shard;
+  ShardGuarantee guarantee = known.report.describe_guarantee(primary);
+  if (!guarantee.status.holds()) {
+    shard.loss_reason = std::move(guarantee.reason);
+  } else if (shard.record == nullptr) {
+    shard.loss_reason = "this node has not heard yet which replicas are in sync";
+  }
+  return shard;
+}
 
 Obstacle obstacle_in(const KnownState& known, const ShardNodes& shard, NodeIndex replica) {
   const Obstacle obstacle = known.conditions.obstacle_of(replica);
@@ -76,25 +100,32 @@ LossPrediction predict_for_shard(const KnownState& known, const RemainingNodes& 
     const NodeIndex index = topology.find(id);
     return !index.is_none() && remaining.is_up[index.value];
   };
-  if ((record != nullptr && !record->is_quorum(can_vote)) ||
+  // Rule A5: the primary of an automatic shard replaces its lost acceptors.
+  const bool needs_acceptors =
+      record != nullptr && !(shard.is_automatic && remaining.is_up[shard.primary.value]);
+  if ((needs_acceptors && !record->is_quorum(can_vote)) ||
       (failover_mode(record) != FailoverMode::kRecord && 2 * remaining.voters <= topology.voter_count()))
     return {HostLoss::kNoQuorum};
   const auto synced = std::ranges::count_if(shard.replicas, [&](NodeIndex index) {
+    const bool is_member = record != nullptr && record->find(topology.node(index).id) != nullptr;
+    // min-replicas-to-write also counts the asynchronous replicas of an automatic shard.
     return remaining.is_up[index.value] &&
-           (record != nullptr ? record->find(topology.node(index).id) != nullptr
-                              : obstacle_in(known, shard, index) != Obstacle::kNotInSync);
+           (is_member || ((record == nullptr || shard.is_automatic) &&
+                          known.conditions.obstacle_of(index) != Obstacle::kNotInSync));
   });
   const std::size_t copies =
       static_cast<std::size_t>(synced) + (remaining.is_up[shard.primary.value] ? 1 : 0);
   if (copies <= known.facts.settings.min_replicas_for_writes()) return {HostLoss::kTooFewReplicas};
-  if (record == nullptr) return {HostLoss::kLosesWrites};
+  if (record == nullptr || !shard.loss_reason.empty())
+    return {.outcome = HostLoss::kLosesWrites, .reason = shard.loss_reason};
+  if (shard.is_automatic) return {HostLoss::kSurvivedWhileInSync};
   // A primary goes on without its replicas on other hosts if those on its own satisfy min-sync-replicas.
   const auto beside_primary = std::ranges::count_if(shard.replicas, [&](NodeIndex index) {
     return remaining.is_on_lost_host[index.value];
   });
   const bool may_be_alone =
       remaining.is_on_lost_host[shard.primary.value] &&
-      static_cast<std::size_t>(beside_primary) >= known.facts.settings.min_sync_replicas;
+      static_cast<std::size_t>(beside_primary) >= known.facts.settings.min_replicas_in_sync();
   return {may_be_alone ? HostLoss::kSurvivedWhileInSync : HostLoss::kSurvived};
 }
 
@@ -110,7 +141,7 @@ LossPrediction predict_for_running(const KnownState& known, const ShardRecords& 
   const auto replicas = topology.replicas_of_each();
   std::vector<ShardNodes> shards;
   topology.for_each_node([&](NodeIndex index, const Node& node) {
-    if (node.is_voter()) shards.push_back({index, replicas[index.value], records.record_of(node.id)});
+    if (node.is_voter()) shards.push_back(describe_shard(known, records, index, replicas[index.value]));
   });
   LossPrediction worst{HostLoss::kSurvived};
   for (const std::string_view lost : domains) {
@@ -137,8 +168,8 @@ LossPrediction predict_for_running(const KnownState& known, const ShardRecords& 
 }  // namespace
 
 LossPrediction predict_loss(const Knowledge& facts, const PeerTables& tables, const ShardRecords& records,
-                            bool of_zone) {
-  const KnownState known{facts, tables};
+                            const SyncReport& report, bool of_zone) {
+  const KnownState known{facts, tables, report};
   const Topology& topology = known.facts.topology();
   bool is_serving = known.facts.state == ClusterState::kOk && topology.census().failed_owners == 0;
   std::vector<NodeIndex> running;

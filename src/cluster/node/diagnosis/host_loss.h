@@ -8,7 +8,10 @@
 
 namespace skein::member {
 
+class SyncReport;
+
 [[nodiscard]] LossPrediction predict_loss(const Knowledge& facts, const PeerTables& tables,
-                                          const ShardRecords& records, bool of_zone);
+                                          const ShardRecords& records, const SyncReport& report,
+                                          bool of_zone);
 
 }  // namespace skein::member

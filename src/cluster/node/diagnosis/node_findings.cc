@@ -11,8 +11,8 @@ std::vector<Diagnosis> NodeFindings::collect(MonoTime now) const {
   std::vector<Diagnosis> all = uses_.examination.findings(now);
   for (const auto& more :
        {check_drift(now), check_settings(now), uses_.outages.findings(now), check_sickness(),
-        uses_.sync_report.findings(now), check_handover(now), check_migration(now), check_last_copy(now),
-        check_forming(), check_repair(), check_successors()}) {
+        uses_.sync_report.findings(now), uses_.sync_report.find_asynchronous_shards(), check_handover(now),
+        check_migration(now), check_last_copy(now), check_forming(), check_repair(), check_successors()}) {
     all.insert(all.end(), more.begin(), more.end());
   }
   return all;

@@ -32,6 +32,10 @@ constexpr std::string_view kStallFix =
 constexpr std::string_view kSyncOverride =
     "If that is impossible, run CLUSTER FAILOVER TAKEOVER on the node of the shard that has the most data. "
     "Acknowledged writes that this node lacks are then lost";
+constexpr std::string_view kAutomaticFailover =
+    "Otherwise a replica that has synced recently takes over by itself, once most primaries have marked the primary FAIL. "
+    "If none does, run CLUSTER FAILOVER FORCE on the replica that has the most data. "
+    "In both cases, the acknowledged writes that this replica lacks are lost";
 
 std::string_view problem_name(InSyncSet::Problem problem) {
   switch (problem) {
@@ -90,12 +94,13 @@ std::string_view SyncReport::state_of(const NodeId& replica) const {
   return uses_.in_sync.is_out_for_stall(replica) ? kStalledState : "lagging";
 }
 
-bool SyncReport::is_outside_set(NodeIndex replica) const {
+bool SyncReport::refuses_force(NodeIndex replica) const {
   const ShardRecords& records = uses_.records;
-  if (replica == kSelf) return records.is_synchronous() && !records.is_member();
+  if (replica == kSelf)
+    return records.is_synchronous() && !records.is_member() && !uses_.exits.allows_force();
   const Node& node = topology_.node(replica);
   const insync::Record* record = records.record_of(topology_.node(node.primary).id);
-  if (record == nullptr) return false;
+  if (record == nullptr || may_end_series(*record)) return false;
   const insync::Member* member = record->find(node.id);
   const auto& status = uses_.reports.peer(node.id).status;
   return member == nullptr || (status && status->incarnation != member->incarnation);
@@ -117,8 +122,9 @@ std::vector<NodeId> SyncReport::find_unready_nodes() const {
 SyncInfo SyncReport::info() const {
   const ShardRecords& records = uses_.records;
   const insync::Record* record = records.record();
-  SyncInfo info{.guarantee = uses_.guarantees.of_shard(kSelf, shared_.last_tick),
-                .possible_losses = uses_.exits.ended_series() + uses_.succession.timed_out_recoveries()};
+  SyncInfo info{.guarantee = guarantee_of(kSelf),
+                .possible_losses = uses_.exits.ended_series() + uses_.succession.timed_out_recoveries(),
+                .is_switching = is_switching()};
   if (record == nullptr && !settings_.requires_sync() && info.guarantee.state != insync::Guarantee::kStarting)
     return info;
   info.state = SyncInfo::State::kPending;
@@ -187,6 +193,8 @@ void SyncReport::check_own_primary(Findings& found, MonoTime now) const {
     const bool misses_several = recovery->wait == RecoveryWait::kMember && down.size() > 1;
     const WaitText wait = describe_wait(*recovery, misses_several ? names(down) : name(recovery->awaited));
     std::string fix = wait.fix;
+    if (recovery->wait == RecoveryWait::kMember && recovery->limit && uses_.policy.is_automatic())
+      fix += ", and the acknowledged writes that no other node has are lost";
     if (!recovery->limit) fix += fmt::format(". {}", kSyncOverride);
     if (recovery->wait == RecoveryWait::kMember && !recovery->limit)
       fix +=
@@ -218,7 +226,8 @@ void SyncReport::check_own_primary(Findings& found, MonoTime now) const {
   } else if (!down.empty()) {
     add(fmt::format("the newest acknowledged writes may exist only on {}, which cannot be reached",
                     names(down)),
-        fmt::format("Bring back {}. {}", names(down), kSyncOverride));
+        fmt::format("Bring back {}. {}", names(down),
+                    may_end_series(*records.record()) ? kAutomaticFailover : kSyncOverride));
   } else {
     add("all members of its in-sync set have restarted, and this node has not been promoted yet",
         fmt::format("Wait until it has loaded its data, and start the other nodes of the cluster. {}",
@@ -242,6 +251,15 @@ void SyncReport::check_other_shards(Findings& found) const {
       if (const NodeId& id = topology_.node(replica).id; !conditions_.is_unreachable(id))
         survivors.push_back(id);
     }
+    if (!survivors.empty() && may_end_series(*record)) {
+      found.push_back(
+          {FindingId::kSyncNoPrimary,
+           fmt::format("The shard of {} has lost its primary while no replica was in sync", name_node(node)),
+           fmt::format("Bring back {}. {}. These nodes of the shard are reachable: {}", names(members),
+                       kAutomaticFailover, names(survivors)),
+           members});
+      return;
+    }
     const std::string last_resort =
         survivors.empty()
             ? "No other node of the shard is reachable, so there is nothing to promote. If their data is lost, see kFailedPrimary"
@@ -264,15 +282,18 @@ Diagnosis SyncReport::describe_lost_quorum(const insync::Record& record) const {
   concerned.push_back(primary.node);
   const auto& status = uses_.reports.peer(primary.node).status;
   const bool is_intact = primary == records.me() || (status && status->incarnation == primary.incarnation);
-  const std::string last_resort =
-      is_intact && !conditions_.is_unreachable(primary.node) &&
-              topology_.node(topology_.find(primary.node)).is_primary()
-          ? fmt::format(
-                "If they are gone for good, {} unless a replica has replaced this primary, run CLUSTER FAILOVER TAKEOVER on {}, which loses no write",
-                failover_mode(&record) == FailoverMode::kRecord ? "and"
-                                                                : "promote their replicas first. Then,",
-                name(primary.node))
-          : std::string(kSyncOverride);
+  const NodeIndex index = topology_.find(primary.node);
+  std::string last_resort(kSyncOverride);
+  if (is_intact && !conditions_.is_unreachable(primary.node) && topology_.node(index).is_primary()) {
+    last_resort =
+        is_automatic(index, topology_.replicas_of(index))
+            ? "If they are gone for good, and most primaries with them, follow kMinority. Once this primary has reached most primaries for cluster-node-timeout, it replaces the lost nodes by itself, which loses no write"
+            : fmt::format(
+                  "If they are gone for good, {} unless a replica has replaced this primary, run CLUSTER FAILOVER TAKEOVER on {}, which loses no write",
+                  failover_mode(&record) == FailoverMode::kRecord ? "and"
+                                                                  : "promote their replicas first. Then,",
+                  name(primary.node));
+  }
   return {
       FindingId::kSyncNoQuorum,
       fmt::format("The shard of {} cannot change its primary or in-sync set, because too few of these nodes "
@@ -342,19 +363,23 @@ void SyncReport::check_replicas(Findings& found) const {
              "Start or add a replica, or accept fewer copies with CONFIG SET min-sync-replicas {}",
              in_sync))});
   }
-  if (!uses_.records.is_synchronous() || uses_.succession.vacant_since()) return;
+  if (!uses_.records.is_synchronous() || uses_.succession.vacant_since() || is_switching()) return;
+  const std::string_view risk = in_sync > 0 ? "Another replica can take over"
+                                : uses_.policy.is_automatic()
+                                    ? "If the primary fails now, acknowledged writes may be lost"
+                                    : "If the primary fails now, the shard may stay down until it returns";
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     const bool is_kept = uses_.path_check.loses_packets() || !uses_.path_check.find_overdue_nodes().empty();
     // A replaced primary is still shown as a primary while it is down.
     const bool is_kept_member = is_kept && index != kSelf && uses_.records.record()->find(node.id) != nullptr;
     const bool is_own_replica = node.is_replica() && (index == kSelf || node.primary == kSelf);
     if ((!is_own_replica && !is_kept_member) || state_of(node.id) == kInSyncState) return;
+    // An unsuitable replica is meant to be asynchronous, or kSyncNotActive names it.
+    if (uses_.policy.find_unsuitability(index)) return;
     const bool is_forgotten = index == kSelf && is_forgotten_by_primary();
     found.push_back(
         {FindingId::kSyncReplicaOut,
-         fmt::format("Replica {} is not in sync ({}).{}", name_node(node), state_of(node.id),
-                     in_sync == 0 ? " If the primary fails now, the shard may stay down until it returns"
-                                  : " Another replica can take over"),
+         fmt::format("Replica {} is not in sync ({}). {}", name_node(node), state_of(node.id), risk),
          is_forgotten && settings_.is_group()
              ? "Its primary does not know it, as after CLUSTER FORGET. To add it again, run CLUSTER RESET HARD and CLUSTER BOOTSTRAP COMMIT here, which deletes its data. To retire it, stop it"
          : is_forgotten
@@ -377,13 +402,17 @@ void SyncReport::check_activation(Findings& found) const {
   if (uses_.policy.is_automatic() || (record == nullptr && !settings_.requires_sync())) return;
   const bool holds = record != nullptr && record->id.number > 0;
   if (const auto unready = find_unready_nodes(); !unready.empty()) {
+    const bool has_auto = std::ranges::any_of(unready, [&](const NodeId& id) {
+      return id == self().id ? settings_.sync_replication == SyncMode::kAuto
+                             : uses_.reports.peer(id).automatic.is_auto;
+    });
     found.push_back(
         {FindingId::kSyncNotActive,
          fmt::format(
-             "Synchronous replication {}. These nodes have it off, or are Redis, Valkey or Skein before 0.4.0: {}",
+             "Synchronous replication {}. These nodes have it off{}, or are Redis, Valkey or Skein before 0.4.0: {}",
              holds ? "protects this shard, but not the whole cluster"
                    : "does not protect this shard yet, so a failover can lose acknowledged writes",
-             names(unready)),
+             has_auto ? " or at auto" : "", names(unready)),
          "Upgrade these nodes, then run CONFIG SET sync-replication yes and CONFIG REWRITE on each"});
   } else if (!holds && (self().is_voter() || self().is_replica())) {
     found.push_back(
@@ -437,15 +466,23 @@ void SyncReport::log_findings(Now now) {
   for (const Diagnosis& finding : findings(now.mono)) {
     const int count = seconds_found_[finding.id] + 1;
     if (current.emplace(finding.id, count).second && count == kSecondsBeforeLogging)
-      log(EventLevel::kWarning, fmt::format("{}. Fix: {}", finding.text, finding.cure));
+      log(finding.severity == Severity::kNotice && uses_.policy.is_automatic() ? EventLevel::kNotice
+                                                                               : EventLevel::kWarning,
+          fmt::format("{}. Fix: {}", finding.text, finding.cure));
   }
   seconds_found_ = std::move(current);
+  log_guarantee();
 }
 
 void SyncReport::log_record(Now now) {
   const insync::Record* record = uses_.records.newest();
   if (record == nullptr || record->id == logged_.id) return;
   const insync::Record before = std::exchange(logged_, *record);
+  // The first record that a node sees after its start, or as a new replica, is no change for it.
+  const bool has_replicated = self().is_primary() ? before.id.shard != 0 || record->id.number == 0
+                                                  : data_.primary_silence != milliseconds::max() &&
+                                                        (before.is_on || record->id.number <= 1);
+  if (uses_.policy.is_automatic() && record->is_on != before.is_on && has_replicated) switched_at_ = now.mono;
   const auto say = [&](std::string text) {
     uses_.decisions.decide(EventLevel::kNotice, "kSyncRecord", std::move(text), now);
   };

@@ -1,6 +1,10 @@
 // Describes the state of synchronous replication for INFO, CLUSTER DOCTOR and the log.
 #pragma once
 
+#include <optional>
+#include <span>
+
+#include <skein/cluster/node/diagnosis/doctor_report.h>
 #include <skein/doctor/finding.h>
 
 #include "failover/sync_exits.h"
@@ -45,12 +49,23 @@ class SyncReport final : public Part {
   [[nodiscard]] std::optional<Diagnosis> own_outage(MonoTime now) const;
   // Returns the finding for a shard whose acceptors are unreachable or do not answer a proposal.
   [[nodiscard]] Diagnosis describe_lost_quorum(const insync::Record& record) const;
-  // Returns whether the replica is in a synchronous shard, but its current process is not in the in-sync set.
-  [[nodiscard]] bool is_outside_set(NodeIndex replica) const;
+  // Returns whether the replica refuses CLUSTER FAILOVER FORCE, because it is outside the in-sync set.
+  [[nodiscard]] bool refuses_force(NodeIndex replica) const;
   // Logs changes to the shard's primary and in-sync set. Called after each input.
   void log_record(Now now);
   // Logs each finding once, when it has lasted for some seconds. Called once a second.
   void log_findings(Now now);
+
+  // These are in guarantee_report.cc.
+  [[nodiscard]] ShardGuarantee describe_guarantee(NodeIndex primary) const;
+  [[nodiscard]] std::vector<ShardGuarantee> guarantees() const;
+  // Returns kSyncNotActive for each reason that keeps shards asynchronous, if this node has `auto`.
+  [[nodiscard]] std::vector<Diagnosis> find_asynchronous_shards() const;
+  // Returns whether the shard of these nodes follows the rules of `sync-replication auto`.
+  [[nodiscard]] bool is_automatic(NodeIndex primary, std::span<const NodeIndex> replicas) const;
+  // Returns whether this node's automatic shard has turned synchronous replication on or off a moment ago.
+  // That changes the replication ID, so its replicas reconnect.
+  [[nodiscard]] bool is_switching() const;
 
  private:
   using Findings = std::vector<Diagnosis>;
@@ -69,6 +84,15 @@ class SyncReport final : public Part {
   void check_activation(Findings& found) const;
   void check_seal(Findings& found) const;
   void check_dependents(Findings& found) const;
+  // These are in guarantee_report.cc.
+  [[nodiscard]] insync::GuaranteeStatus guarantee_of(NodeIndex node) const;
+  // Returns whether a replica outside this record may take over when its primary has failed (rule A3).
+  [[nodiscard]] bool may_end_series(const insync::Record& record) const;
+  [[nodiscard]] bool needs_fix(NodeIndex primary, const insync::GuaranteeStatus& status) const;
+  [[nodiscard]] Diagnosis describe_asynchronous(insync::Guarantee state, const std::vector<NodeId>& primaries,
+                                                const std::vector<NodeId>& nodes) const;
+  // Logs why this node's automatic shard is asynchronous, once for each reason.
+  void log_guarantee();
   // These are in quorum_report.cc.
   [[nodiscard]] std::string_view describe_majority() const;
   // Returns whether this node sends nothing because it is sick. The other nodes then only seem to be absent.
@@ -81,6 +105,10 @@ class SyncReport final : public Part {
   const Uses uses_;
   insync::Record logged_;
   std::map<FindingId, int> seconds_found_;  // How many seconds each finding has lasted.
+  std::optional<MonoTime> switched_at_;
+  insync::GuaranteeStatus seen_guarantee_;
+  int seconds_in_state_ = 0;  // How long `seen_guarantee_` has lasted, up to the longest time that matters.
+  insync::GuaranteeStatus logged_guarantee_;
 };
 
 }  // namespace skein::member

@@ -1,6 +1,6 @@
 // Polls /status.json and draws the page.
-import {SLOTS, addHistories, dropInvalidSummaries, freshSummary, groupBy, hasPeers, judgeHealth, judgeLoss, knownHosts, knownZones, listNames,
-  mergeFindings, plural, slotCount, sum} from './model.js';
+import {SLOTS, addHistories, describeGuarantee, dropInvalidSummaries, freshSummary, groupBy, hasPeers, judgeGuarantee, judgeHealth, judgeLoss,
+  knownHosts, knownZones, listNames, mergeFindings, plural, slotCount, sum} from './model.js';
 import {element, formatBytes, formatCount, formatDuration, memoryChart, patch, progress, sparkline, svg, swatch} from './widgets.js';
 
 /** @typedef {import('./model.js').Status} Status */
@@ -164,6 +164,12 @@ function describeState(status, node) {
 const describeLag = link => !link.online ? 'syncing'
   : `${formatBytes(link.lag_bytes)} behind` + (link.lag_seconds > 1 ? `, silent for ${formatDuration(link.lag_seconds)}` : '');
 
+/** @param {{state: string, reason: string}} guarantee */
+function drawGuarantee({state, reason}) {
+  const [level, words] = describeGuarantee(state);
+  return element(`p.note.guarantee.${level}`, level === 'good' ? words : `${words}, because ${reason}`);
+}
+
 /** @param {Status} status @param {ClusterNode} node @param {ClusterNode | undefined} primary */
 function drawNode(status, node, primary) {
   const {summary} = node;
@@ -174,6 +180,7 @@ function drawNode(status, node, primary) {
     element('p.title', status.mode === 'cluster' && swatch(colourOf(node)), element('strong', node.address), element(`span.badge.${level}`, state)),
     node.hostname && element('p.note', node.hostname),
     element('p.note', describeRole(status, node, primary), link && ` · ${describeLag(link)}`),
+    node.guarantee && drawGuarantee(node.guarantee),
     summary && element('div.charts',
       element('div', element('p', formatCount(summary.requests), element('span.note', 'requests/s')),
         sparkline(summary.request_history, 'Requests per second', formatCount)),
@@ -225,7 +232,8 @@ function draw(status) {
   show('source', [new Text(`${status.version} · ${hasPeers(status) ? `as seen by ${self?.address}` : status.mode}`)]);
   show('verdict', [answerCard(`Is the ${hasPeers(status) ? status.mode : 'server'} healthy?`, health),
     answerCard('Would it survive the loss of a host?', judgeLoss(status, 'host')),
-    answerCard('Would it survive the loss of a zone?', judgeLoss(status, 'zone'))]);
+    answerCard('Would it survive the loss of a zone?', judgeLoss(status, 'zone')),
+    answerCard('Do acknowledged writes survive a fault?', judgeGuarantee(status))]);
   show('survival', status.survival ? [element('p.card', status.survival)] : []);
   show('totals', drawTotals(status));
   show('map', drawMap(status));

@@ -32,6 +32,7 @@
  * @property {'up' | 'suspected' | 'down'} health
  * @property {boolean} [is_shard_down] It owns slots, and its shard accepts no writes.
  * @property {boolean} [lacks_quorum] It owns slots, and its shard cannot fail over.
+ * @property {{state: string, reason: string}} [guarantee] If it owns slots, its `sync_guarantee`, and a clause that explains it.
  * @property {string[]} [acceptors] With `cluster-quorum nodes`, the IDs of the nodes that vote for its shard.
  * @property {boolean} [is_witness]
  * @property {boolean} is_replica
@@ -205,6 +206,32 @@ export function judgeLoss(status, kind) {
   const {is_survived, text, lost} = status.loss[kind];
   if (is_survived) return {level: 'good', headline: 'Yes', detail: `If any one ${kind} fails, replicas on the others take over.`};
   return {level: 'warning', headline: 'No', detail: `${text}.${lost ? ` That applies to ${kind} ${lost}.` : ''}`};
+}
+
+/** Returns the class and the words for a value of `sync_guarantee`. @param {string} state @returns {[Answer['level'], string]} */
+export function describeGuarantee(state) {
+  if (state === 'holds') return ['good', 'Acknowledged writes survive any single fault'];
+  if (state === 'one-host') return ['good', 'Acknowledged writes survive the failure of a process'];
+  // The other states are a choice of the operator, or are normal during a start, a migration or an upgrade.
+  const isFault = ['replica-out', 'no-primary', 'writable-replica', 'far-replica'].includes(state);
+  return [isFault ? 'warning' : 'unknown', 'A fault can lose acknowledged writes'];
+}
+
+/** Sums up the guarantee of all shards. @param {Status} status @returns {Answer | null} */
+export function judgeGuarantee(status) {
+  const shards = status.nodes.flatMap(({address, guarantee}) => guarantee ? {address, ...guarantee} : []);
+  if (shards.length === 0) return null;
+  const exposed = shards.filter(({state}) => describeGuarantee(state)[0] !== 'good');
+  if (exposed.length === 0) {
+    return shards.some(({state}) => state === 'one-host')
+      ? {level: 'good', headline: 'If a process fails', detail: 'A primary has replicas in sync only on its own host.'}
+      : {level: 'good', headline: 'Yes', detail: 'Every primary has a replica in sync on another host.'};
+  }
+  const worst = exposed.find(({state}) => describeGuarantee(state)[0] === 'warning') ?? exposed[0];
+  const alike = exposed.filter(({reason}) => reason === worst.reason).map(({address}) => address);
+  return {level: describeGuarantee(worst.state)[0],
+    headline: exposed.length === shards.length ? 'No' : `Not in ${exposed.length} of ${shards.length} shards`,
+    detail: `Not on ${listNames(alike)}, because ${worst.reason}.`};
 }
 
 /** Adds up histories of different lengths, aligned at their newest samples. @param {number[][]} histories */

@@ -76,6 +76,7 @@ struct Patient {
   // Returns whether a replica refuses CLUSTER FAILOVER FORCE, because it is outside its shard's in-sync set.
   std::function<bool(NodeIndex)> refuses_force = [](NodeIndex) { return false; };
   DatasetRank own_rank = DatasetRank::of(data.offset);
+  bool is_switching = false;  // See SyncInfo.
 };
 
 [[nodiscard]] std::vector<Diagnosis> examine(const Patient& patient);

@@ -7,12 +7,21 @@
 
 #include <skein/base/ids.h>
 #include <skein/base/time.h>
+#include <skein/cluster/node/shard_record/guarantee.h>
 #include <skein/cluster/node/types/effects.h>
 #include <skein/doctor/finding.h>
 
 namespace skein {
 
 struct NodeCondition;
+
+// Says whether a single fault can lose a write that one shard has acknowledged.
+struct ShardGuarantee {
+  NodeId primary;
+  std::string primary_name;
+  insync::GuaranteeStatus status;
+  std::string reason;  // A clause that follows "because".
+};
 
 struct DoctorReport {
   struct Decision {
@@ -34,7 +43,8 @@ struct DoctorReport {
   std::string group{};              // The name of the replica group. It is empty in a cluster.
   bool is_witness = false;
   Viewpoint viewpoint{};
-  std::string survival{};  // The result of describe_survival(). Only the command sets it.
+  std::string survival{};                    // The result of describe_survival(). Only the command sets it.
+  std::vector<ShardGuarantee> guarantees{};  // Only the command sets them.
 
   [[nodiscard]] std::string_view role_name() const;
 };

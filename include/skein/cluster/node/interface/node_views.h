@@ -41,6 +41,8 @@ class NodeViews {
   [[nodiscard]] ShardOutages shard_outages(MonoTime now) const;
   // Returns the worst result of losing one host or zone.
   [[nodiscard]] LossPrediction predict_loss(bool of_zone = false) const;
+  // Returns one entry for each primary that owns slots.
+  [[nodiscard]] std::vector<ShardGuarantee> guarantees() const;
   // For `cluster-replace-by-hostname`: how often this node has taken slots without a vote, and what a repair
   // is waiting for.
   [[nodiscard]] std::uint64_t replacement_takeovers() const;

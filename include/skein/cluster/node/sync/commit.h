@@ -97,6 +97,8 @@ struct SyncInfo {
   std::uint64_t stalls = 0;        // How often this process has removed a stalled replica.
   std::size_t unready_nodes = 0;   // Nodes that have sync-replication off or do not support it.
   bool awaits_membership = false;  // This node is a replica that has yet to join its shard's in-sync set.
+  // This automatic shard has just turned synchronous replication on or off, so its replicas reconnect.
+  bool is_switching = false;
   std::vector<Node> nodes;
   std::string_view seal_state = "shutdown";  // When this node writes its seal, or what is wrong with it.
   std::string_view read_lease = "not-needed";
@@ -104,5 +106,7 @@ struct SyncInfo {
 };
 
 [[nodiscard]] std::string_view name_of(SyncInfo::State state);
+// Returns the value of the INFO field sync_guarantee.
+[[nodiscard]] std::string_view name_of(insync::Guarantee state);
 
 }  // namespace skein
