@@ -36,7 +36,12 @@ std::vector<Routes> routes_to_replicas(const std::vector<ServerAddress>& connect
           std::ssize(announced) &&
       std::ranges::none_of(announced, [](const AnnouncedNode& node) { return node.hostname.empty(); });
   for (std::size_t i = 0, next = 0; i < connected.size(); ++i) {
-    if (all[i].empty()) all[i] = are_same ? routes_to(announced[next++]) : Routes{{connected[i]}};
+    if (!all[i].empty()) continue;
+    if (are_same) {
+      all[i] = routes_to(announced[next++]);
+    } else {
+      all[i].push_back({connected[i]});
+    }
   }
   return all;
 }
