@@ -504,8 +504,8 @@ plant(cluster/node/sync/proposals.cc
   [[proposer_->propose(next);]]
   [[proposer_->propose(sim::planted.remove_as_first_planned ? wanted_ : next);]])
 plant(cluster/node/sync/in_sync_set.cc
-  [[is_needed = count_replicas_in_sync() == 0]]
-  [[is_needed = (count_replicas_in_sync() == 0 && !sim::planted.delay_only_replica)]])
+  [[count_replicas_in_sync() == 0 && !keeps_stalling]]
+  [[count_replicas_in_sync() == 0 && !sim::planted.delay_only_replica && !keeps_stalling]])
 plant(cluster/node/sync/in_sync_set.cc
   [[!waits || is_needed]]
   [[!waits || sim::planted.never_delay_rejoin || is_needed]])
@@ -619,8 +619,8 @@ plant(cluster/node/sync/candidates.cc
   [[seal->incarnation == member->incarnation]]
   [[(seal->incarnation == member->incarnation || sim::planted.ignore_sealed_incarnation)]])
 plant(cluster/node/rules/recovery.cc
-  [[survey.has_restarted_member;]]
-  [[(survey.has_restarted_member || sim::planted.time_out_without_member);]])
+  [[milliseconds{0} && survey.has_restarted_member]]
+  [[milliseconds{0} && (survey.has_restarted_member || sim::planted.time_out_without_member)]])
 plant(cluster/node/rules/recovery.cc
   [[situation.is_synchronous && has_unversioned_data(copy)]]
   [[situation.is_synchronous && (has_unversioned_data(copy) || sim::planted.compare_any_file)]])
@@ -933,8 +933,8 @@ plant(cluster/node/sync/commit_tracker.cc
   [[delay > kDelayedAck]]
   [[(delay > kDelayedAck || sim::has_sick_bug("any_delay_is_slow"))]])
 plant(cluster/node/sync/in_sync_set.cc
-  [[others >= settings_.min_sync_replicas]]
-  [[(sim::has_sick_bug("slow_ignores_minimum") || others >= settings_.min_sync_replicas)]])
+  [[others >= settings_.min_replicas_in_sync()]]
+  [[(sim::has_sick_bug("slow_ignores_minimum") || others >= settings_.min_replicas_in_sync())]])
 plant(cluster/node/sync/in_sync_set.cc
   [[return is_covered]]
   [[return (is_covered || sim::has_sick_bug("slow_ignores_hosts"))]])

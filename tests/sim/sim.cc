@@ -129,7 +129,7 @@ void Sim::set_up_hosts(const ClusterShape& shape) {
   settings.min_sync_replicas = shape.min_sync_replicas;
   settings.quorum = shape.quorum;
   settings.replica_validity_factor = shape.validity_factor;
-  if (shape.sync_replication) data_witness_.use_sync_rules();
+  if (shape.is_synchronous()) data_witness_.use_sync_rules();
   const ReplicationSettings& sync = shape.replication;
   journal_.detail(fmt::format(
       "node timeout {} ms, validity factor {}, persistence {}, bus extensions {}, ping period {} s, "

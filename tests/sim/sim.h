@@ -53,7 +53,7 @@ struct ClusterShape {
   // With zones, primary i is in zone i, and its replicas are in the zones after that one.
   std::uint32_t zones = 0;
   FailbackMode failback = FailbackMode::kRestart;
-  bool sync_replication = false;
+  SyncMode sync_replication = SyncMode::kNo;
   std::size_t min_sync_replicas = 0;
   // If false, cluster-require-full-coverage is off and each shard has two slots, which is faster to simulate.
   bool has_all_slots = true;
@@ -64,7 +64,10 @@ struct ClusterShape {
   nanoseconds load_time{0};
 
   [[nodiscard]] std::uint32_t nodes() const { return primaries * (1 + replicas_each); }
+  [[nodiscard]] bool is_synchronous() const { return sync_replication != SyncMode::kNo; }
 };
+
+[[nodiscard]] constexpr SyncMode yes_or_no(bool is_on) { return is_on ? SyncMode::kYes : SyncMode::kNo; }
 
 class Sim;
 

@@ -151,7 +151,7 @@ Exemption AvailabilityRule::explain_outage(Shard shard) const {
 
 Exemption AvailabilityRule::explain_own_outage(Shard shard) const {
   if (!redis_has_primary(shard)) return exemption::kDownLikeRedis;
-  if (cluster_.shape().sync_replication) return explain_by_record(shard);
+  if (cluster_.shape().is_synchronous()) return explain_by_record(shard);
   if (const Host& primary = owner(shard); is_present(primary) && primary.is_loading()) {
     const auto has_as_much = [&](const Host* host) {
       return is_present(*host) && has_synced_since_start(*host) &&
@@ -247,7 +247,7 @@ bool AvailabilityRule::may_wait_for_absent_node(Shard shard) const {
            version_held_by(*host) > version_held_by(primary);
   };
   return std::ranges::none_of(nodes(shard), has_data) ||
-         (!cluster_.shape().sync_replication && std::ranges::any_of(nodes(shard), has_shown_more));
+         (!cluster_.shape().is_synchronous() && std::ranges::any_of(nodes(shard), has_shown_more));
 }
 
 nanoseconds AvailabilityRule::longest_wait() const {

@@ -90,7 +90,7 @@ void check_availability(Sim& sim, const Cluster& cluster, const AvailabilityRule
 
 SeedRun run_availability_seed(Seed seed, bool fails_test, ClusterQuorum quorum) {
   Random random((seed.value * 2) + 1);
-  ClusterShape shape{.zones = 3, .sync_replication = seed.value % 2 == 0};
+  ClusterShape shape{.zones = 3, .sync_replication = yes_or_no(seed.value % 2 == 0)};
   shape.replicas_each = random.one_in(5) ? 2 : 1;
   shape.node_timeout = random.one_in(8) ? 5s : random.one_in(3) ? 1s : 2s;
   shape.has_all_slots = random.one_in(5);
@@ -110,7 +110,7 @@ SeedRun run_availability_seed(Seed seed, bool fails_test, ClusterQuorum quorum) 
       settings.sync_recovery_timeout = recovery_timeout;
     });
   }
-  if (shape.sync_replication) await_in_sync(sim);
+  if (shape.is_synchronous()) await_in_sync(sim);
   Clients clients(sim, random.next(), busy_slots(cluster));
   // With rare writes, a shard can restart again before anything was written to it.
   clients.start(shape.primaries, 30ms, random.one_in(3) ? 4s : 400ms);
@@ -136,7 +136,7 @@ SeedRun run_availability_seed(Seed seed, bool fails_test, ClusterQuorum quorum) 
   sim.run_until([&] { return std::ranges::none_of(sim.hosts(), is_loading); }, 30s);
   check_availability(sim, cluster, rule, 0s);
   if (!sim.violation()) events.replace_blank_node();
-  if (sim.await(Agreement::kHealth, 60s) && shape.sync_replication) await_in_sync(sim);
+  if (sim.await(Agreement::kHealth, 60s) && shape.is_synchronous()) await_in_sync(sim);
   clients.stop();
   sim.run_for(200ms);
   sim.await_data(30s + shape.replication.timeout);

@@ -21,7 +21,7 @@ class ExchangeStage {
         clients(sim, seed.value, busy_slots(cluster)),
         fewest_copies(shape.primaries, hosts.size()),
         hosts_(hosts) {
-    if (shape.sync_replication) await_in_sync(sim);
+    if (shape.is_synchronous()) await_in_sync(sim);
     require(sim.run_until([&] { return clients.write_to_each_slot(); }, 10s), "the first writes have failed");
     for (std::uint32_t i = 0; i < hosts.size(); ++i) {
       shard_of.push_back(i % shape.primaries);
@@ -119,7 +119,7 @@ namespace {
 constexpr std::string_view kOneRepair = "abcaca";
 
 ClusterShape shape_for(std::uint64_t seed) {
-  return {.sync_replication = seed % 3 != 1,
+  return {.sync_replication = yes_or_no(seed % 3 != 1),
           .quorum = seed % 3 == 0 ? ClusterQuorum::kNodes : ClusterQuorum::kPrimaries};
 }
 
@@ -208,7 +208,7 @@ void one_node_lacks_the_setting(ExchangeStage& stage) {
 void writes_need_the_replica(ExchangeStage& stage) {
   const auto set_minimum = [&](std::size_t count) {
     stage.host(0).configure([&](NodeSettings& settings) {
-      (settings.sync_replication ? settings.min_sync_replicas : settings.min_replicas_to_write) = count;
+      (settings.requires_sync() ? settings.min_sync_replicas : settings.min_replicas_to_write) = count;
     });
   };
   set_minimum(1);
@@ -287,7 +287,7 @@ void setting_is_turned_off_midway(ExchangeStage& stage) {
 void settle(ExchangeStage& stage) {
   Sim& sim = stage.sim;
   if (sim.violation() || !sim.await(Agreement::kHealth, 60s)) return;
-  if (stage.cluster.shape().sync_replication) await_in_sync(sim);
+  if (stage.cluster.shape().is_synchronous()) await_in_sync(sim);
   sim.await_data(30s);
 }
 
@@ -297,7 +297,7 @@ void inject_faults(ExchangeStage& stage, Trouble& trouble, Random& random) {
   Clients& clients = stage.clients;
   sim.run_for(30s);
   clients.start(stage.cluster.shape().primaries);
-  if (stage.cluster.shape().sync_replication) clients.start_readers(1);
+  if (stage.cluster.shape().is_synchronous()) clients.start_readers(1);
   if (!random.one_in(4)) stage.moves_within(8s);
   trouble.plan(static_cast<std::uint32_t>(1 + random.below(6)), kSpan);
   // The last fault can take effect up to three seconds after it has begun.
@@ -352,7 +352,7 @@ SeedRun run_exchange_seed(Seed seed, std::uint64_t& moves) {
   shape.primaries = static_cast<std::uint32_t>(shape.quorum == ClusterQuorum::kNodes ? 2 + random.below(3)
                                                                                      : 3 + random.below(2));
   shape.replicas_each = random.one_in(4) ? 2 : 1;
-  if (shape.replicas_each == 2 && shape.sync_replication) shape.min_sync_replicas = random.below(2);
+  if (shape.replicas_each == 2 && shape.is_synchronous()) shape.min_sync_replicas = random.below(2);
   if (random.one_in(2)) shape.failback = FailbackMode::kYes;
   const std::uint64_t host_count = 2 + random.below(3);
   std::string hosts;
@@ -373,7 +373,7 @@ SeedRun run_exchange_seed(Seed seed, std::uint64_t& moves) {
     if (random.one_in(3)) kinds.push_back(kind);
   }
   Trouble trouble(stage.sim, random.next(), kinds);
-  shape.sync_replication ? trouble.allow_takeover(false) : trouble.forbid_overrides();
+  shape.is_synchronous() ? trouble.allow_takeover(false) : trouble.forbid_overrides();
   stage.sim.count_misses();
   exchanging::inject_faults(stage, trouble, random);
   stage.await_repair(10min);

@@ -12,7 +12,7 @@ GroupStage::GroupStage(std::uint64_t seed, Shape shape)
                      .replicas_each = shape.data_nodes + shape.witnesses - 1,
                      .node_timeout = shape.node_timeout};
   hosts.wish = {.shards = 1, .replicas = 2, .replicas_vote = true, .group = "mymaster"};
-  hosts.sync_replication = true;
+  hosts.sync_replication = SyncMode::kYes;
   hosts.quorum = ClusterQuorum::kNodes;
   sim.set_up_hosts(hosts);
   for (std::uint32_t i = 0; i < hosts.nodes(); ++i) {

@@ -78,8 +78,7 @@ bool await_read(SyncStage& stage, Host& to, nanoseconds limit) {
 void primary_loses_packets(SyncStage& stage) {
   set_loss(stage, 0, 25);
   stage.cut_replication(stage.primary, stage.replica);
-  write_until(
-      stage, [&] { return is_replaced(stage) || leads_alone(stage.primary); }, 25s);
+  write_until(stage, [&] { return is_replaced(stage) || leads_alone(stage.primary); }, 25s);
   require(stage, !leads_alone(stage.primary), "the primary has removed its healthy replica");
   require(stage, is_replaced(stage), "the primary was not replaced");
   require(stage, stage.await_write(stage.replica, 5s), "the shard is down");
@@ -94,8 +93,7 @@ void primary_loses_packets(SyncStage& stage) {
 void primary_has_skipped_an_answer(SyncStage& stage) {
   stage.primary.skip_one_answer_per_link(2s);
   stage.cut_replication(stage.primary, stage.replica);
-  write_until(
-      stage, [] { return false; }, 15s);
+  write_until(stage, [] { return false; }, 15s);
   require(stage, !reports(stage.replica, "loses packets"), "a healthy node is still named");
 }
 
@@ -119,8 +117,7 @@ void member_stalls_during_the_check(SyncStage& stage) {
     stage.replica.resume();
     stage.sim.run_for(10ms);
   }
-  write_until(
-      stage, [&] { return is_replaced(stage) || leads_alone(stage.primary); }, 25s);
+  write_until(stage, [&] { return is_replaced(stage) || leads_alone(stage.primary); }, 25s);
   require(stage, !leads_alone(stage.primary), "the primary has removed its healthy replica");
 }
 
@@ -128,8 +125,7 @@ void member_stalls_during_the_check(SyncStage& stage) {
 void lossy_host_would_fail_back(SyncStage& stage) {
   set_loss(stage, 0, 25);
   stage.cut_replication(stage.primary, stage.replica);
-  write_until(
-      stage, [&] { return is_replaced(stage); }, 25s);
+  write_until(stage, [&] { return is_replaced(stage); }, 25s);
   set_loss(stage, 0, 0);
   stage.sim.network().weather(stage.primary.machine()).loss_percent = 20;
   stage.sim.network().mend_all();
@@ -152,10 +148,7 @@ void lossy_primary_has_no_successor(SyncStage& stage) {
 
 void replica_loses_packets(SyncStage& stage) {
   set_loss(stage, 1, 40);
-  require(stage,
-          write_until(
-              stage, [&] { return leads_alone(stage.primary); }, 60s),
-          "the replica stayed");
+  require(stage, write_until(stage, [&] { return leads_alone(stage.primary); }, 60s), "the replica stayed");
   require(stage, !is_replaced(stage), "a needless failover");
 }
 
@@ -393,7 +386,8 @@ std::span<const SyncScenario> member_scenarios() {
 
 bool restores_every_write(Seed seed, bool is_synchronous) {
   Sim sim(seed);
-  const Cluster cluster = sim.cluster({.sync_replication = is_synchronous, .has_all_slots = false});
+  const Cluster cluster =
+      sim.cluster({.sync_replication = yes_or_no(is_synchronous), .has_all_slots = false});
   Host& primary = sim.host(cluster.primary(Shard{0}));
   Host& replica = sim.host(cluster.replicas(Shard{0}).front());
   replica.configure([](NodeSettings& settings) { settings.replica_no_failover = true; });

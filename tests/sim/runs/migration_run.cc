@@ -61,9 +61,8 @@ class MigrationDriver {
     if (shard + 1 == shards_ && random_.one_in(2)) slots = own;
     if (slots.empty() || primary.is_none() || primary == kSelf) return;
     const MigrationRequest request{slots, topology.node(primary).id};
-    source.operate([&](ClusterNode& node, Now now) {
-      return node.migrator().start_exports({&request, 1}, now);
-    });
+    source.operate(
+        [&](ClusterNode& node, Now now) { return node.migrator().start_exports({&request, 1}, now); });
     if (!random_.one_in(10)) return;
     sim_.queue().after(draw_between(random_, 0ms, 40ms), [&source] {
       source.operate([](ClusterNode& node, Now now) { return node.migrator().cancel_exports(now); });
@@ -188,7 +187,7 @@ SeedRun run_migration_seed(Seed seed, bool fails_test, ClusterQuorum quorum) {
   ClusterShape shape{.primaries = kMigrationShards,
                      .replicas_each = random.one_in(4) ? 2U : 1U,
                      .node_timeout = random.one_in(2) ? 2s : 1s,
-                     .sync_replication = seed.value % 2 == 0};
+                     .sync_replication = yes_or_no(seed.value % 2 == 0)};
   if (quorum == ClusterQuorum::kNodes) use_node_quorum(shape, random, 2);
   shape.replication = draw_replication_settings(random);
   Sim sim(seed, Witness::Depth::kLight);
@@ -200,7 +199,7 @@ SeedRun run_migration_seed(Seed seed, bool fails_test, ClusterQuorum quorum) {
   sim.count_misses();
   for (const auto& host : sim.hosts())
     host->configure([](NodeSettings& settings) { settings.allow_replica_migration = false; });
-  if (shape.sync_replication) await_in_sync(sim);
+  if (shape.is_synchronous()) await_in_sync(sim);
   const std::vector<Slot> slots = busy_slots(cluster);
   for (const Slot slot : slots) sim.data().on_operated(slot);
   MigrationDriver driver(sim, shape.primaries, random.next(), slots);
@@ -210,7 +209,7 @@ SeedRun run_migration_seed(Seed seed, bool fails_test, ClusterQuorum quorum) {
   // After this, the old keys are replicated and on disk.
   sim.run_for(1200ms);
   clients.start(6, 5ms, 60ms);
-  if (shape.sync_replication) clients.start_readers(2);
+  if (shape.is_synchronous()) clients.start_readers(2);
 
   driver.run_jobs();
   if (quorum == ClusterQuorum::kNodes && random.one_in(4)) plan_quorum_switch(sim, random, kMigrationSpan);
@@ -219,7 +218,7 @@ SeedRun run_migration_seed(Seed seed, bool fails_test, ClusterQuorum quorum) {
   driver.stop();
   // A fault can take effect up to three seconds after it has begun.
   sim.run_for(3s);
-  if (!sim.violation()) check_settled(sim, clients, shape.sync_replication);
+  if (!sim.violation()) check_settled(sim, clients, shape.is_synchronous());
   SeedRun run{shape.nodes(), sim.elapsed(), sim.journal().tally(), sim.violation(),
               sim.journal().fingerprint()};
   if (!fails_test) static_cast<void>(sim.take_violation());

@@ -253,7 +253,7 @@ SeedRun run_production(Seed seed, bool fails_test, Faults faults, bool allows_wi
   const Cluster cluster = sim.cluster({.node_timeout = timeout,
                                        .zones = 3,
                                        .failback = FailbackMode::kYes,
-                                       .sync_replication = true,
+                                       .sync_replication = SyncMode::kYes,
                                        .has_all_slots = false,
                                        .quorum = ClusterQuorum::kNodes,
                                        .replication = replication});

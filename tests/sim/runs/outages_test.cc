@@ -40,7 +40,7 @@ TEST(Outages, RoutineFailoversAndRestartsAreNotReported) {
   for (const bool is_synchronous : {false, true}) {
     for (const milliseconds timeout : {2s, 15s}) {
       Sim sim(Seed{1});
-      sim.cluster({.node_timeout = timeout, .sync_replication = is_synchronous});
+      sim.cluster({.node_timeout = timeout, .sync_replication = yes_or_no(is_synchronous)});
       const auto stays_quiet = [&] {
         return !sim.run_until([&] { return any_node_reports_outage(sim); }, 2 * timeout + 8s, 100ms);
       };
@@ -123,7 +123,7 @@ TEST(Outages, LostNodesExplainEveryWarningOnBothSidesOfAPartition) {
     // The second node is another primary, the first one's replica, or another replica.
     for (const std::uint32_t second : {1U, 3U, 4U}) {
       Sim sim(Seed{7});
-      sim.cluster({.sync_replication = is_synchronous});
+      sim.cluster({.sync_replication = yes_or_no(is_synchronous)});
       sim.cut_apart({HostId{0}, HostId{second}});
       sim.run_for(12s);
       for (const auto& host : sim.hosts()) {

@@ -27,7 +27,7 @@ class PromotionRounds {
   // An operator turns on sync-replication while the primary restarts, and two of three disks are slow.
   void restart_with_sync_replication() {
     for (const auto& host : sim_.hosts())
-      host->configure([](NodeSettings& settings) { settings.sync_replication = true; });
+      host->configure([](NodeSettings& settings) { settings.sync_replication = SyncMode::kYes; });
     for (Host* host : shard_) {
       if (!random_.one_in(3)) host->slow_disk(200ms, draw_between(random_, 300ms, 1s));
     }

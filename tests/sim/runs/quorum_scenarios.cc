@@ -188,7 +188,7 @@ void quorum_switches_only_unanimously(SyncStage& stage) {
 void both_settings_are_turned_off(SyncStage& stage) {
   const auto set_sync_replication = [&](bool is_on) {
     for (const auto& host : stage.sim.hosts())
-      host->configure([is_on](NodeSettings& settings) { settings.sync_replication = is_on; });
+      host->configure([is_on](NodeSettings& settings) { settings.sync_replication = yes_or_no(is_on); });
   };
   const auto count_synchronous = [&] {
     return std::ranges::count_if(stage.sim.hosts(),

@@ -25,7 +25,7 @@ class CacheStage {
                   is_group ? 2U : 1U,
                   true,
                   is_group ? "mymaster" : ""};
-    shape.sync_replication = true;
+    shape.sync_replication = SyncMode::kYes;
     shape.min_sync_replicas = is_group ? 1 : 0;
     shape.quorum = ClusterQuorum::kNodes;
     sim.set_up_hosts(shape);

@@ -142,8 +142,8 @@ ClusterShape draw_settings_shape(Random& random) {
   if (shape.primaries == 1) shape.replicas_each = static_cast<std::uint32_t>(1 + random.below(4));
   // Nodes are replaced only in seeds without failovers, in which a replica is sure to own no slots.
   shape.elections = random.one_in(3);
-  shape.sync_replication = shape.elections && random.one_in(2);
-  if (shape.sync_replication && shape.primaries == 1) shape.quorum = ClusterQuorum::kNodes;
+  shape.sync_replication = yes_or_no(shape.elections && random.one_in(2));
+  if (shape.is_synchronous() && shape.primaries == 1) shape.quorum = ClusterQuorum::kNodes;
   shape.has_all_slots = false;
   return shape;
 }

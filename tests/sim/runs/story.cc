@@ -311,7 +311,7 @@ const std::vector<Story::Step>& Story::steps() {
       {R"(an operator turns on sync-replication)",
        [](Story& story, Words) -> Outcome {
          for (const auto& host : story.sim_.hosts())
-           host->configure([](NodeSettings& settings) { settings.sync_replication = true; });
+           host->configure([](NodeSettings& settings) { settings.sync_replication = SyncMode::kYes; });
          return std::nullopt;
        }},
       {R"(an operator bumps the epoch of ([A-Z]))",

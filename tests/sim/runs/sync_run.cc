@@ -60,14 +60,14 @@ ClusterShape draw_sync_shape(Random& random) {
   draw_size(shape, random);
   draw_settings(shape, random);
   shape.node_timeout = random.one_in(2) ? 2s : random.one_in(4) ? 5s : 1s;
-  shape.sync_replication = true;
+  shape.sync_replication = SyncMode::kYes;
   shape.min_sync_replicas = random.one_in(5) ? 1 : 0;
   if (random.one_in(24)) shape.zones = 3;
   return shape;
 }
 
 void set_sync_replication(Host& host, bool is_on) {
-  host.configure([is_on](NodeSettings& settings) { settings.sync_replication = is_on; });
+  host.configure([is_on](NodeSettings& settings) { settings.sync_replication = yes_or_no(is_on); });
 }
 
 // Turns the setting off and on again, on each node at its own time.
@@ -113,7 +113,7 @@ void use_node_quorum(ClusterShape& shape, Random& random, std::uint32_t min_shar
   shape.primaries = std::max(kShardCounts[random.below(std::size(kShardCounts))], min_shards);
   if (shape.primaries == 1) shape.replicas_each = 2;
   if (shape.primaries == 5) shape.replicas_each = 1;
-  shape.sync_replication = true;
+  shape.sync_replication = SyncMode::kYes;
   shape.quorum = ClusterQuorum::kNodes;
 }
 

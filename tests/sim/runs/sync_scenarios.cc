@@ -7,7 +7,7 @@ namespace {
 using namespace std::chrono_literals;
 
 ClusterShape with_sync_replication(ClusterShape shape) {
-  shape.sync_replication = true;
+  shape.sync_replication = SyncMode::kYes;
   return shape;
 }
 
@@ -36,7 +36,7 @@ void pipeline_is_partly_committed(SyncStage& stage) {
 void series_begins_in_unheard_epoch(SyncStage& stage) {
   const auto turn = [&](bool is_on) {
     for (Host* host : {&stage.primary, &stage.replica})
-      host->configure([&](NodeSettings& settings) { settings.sync_replication = is_on; });
+      host->configure([&](NodeSettings& settings) { settings.sync_replication = yes_or_no(is_on); });
   };
   stage.cut_replication(stage.primary, stage.replica);
   turn(false);

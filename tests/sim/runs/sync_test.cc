@@ -48,7 +48,8 @@ TEST(SyncChecks, AKeyLosesItsProtectionByMovingToAnAsynchronousShard) {
   SyncStage stage(1, {});
   const auto set_sync_replication = [&](bool is_on) {
     for (const std::uint32_t number : {1U, 4U})
-      stage.host(number).configure([is_on](NodeSettings& settings) { settings.sync_replication = is_on; });
+      stage.host(number).configure(
+          [is_on](NodeSettings& settings) { settings.sync_replication = yes_or_no(is_on); });
   };
   set_sync_replication(false);
   stage.sim.run_for(1s);

@@ -88,7 +88,7 @@ void same_file_is_recovered_twice(VersionStage& stage) {
 void generations_rise_across_modes(VersionStage& stage) {
   const auto set_mode = [&](bool is_on) {
     for (const auto& host : stage.sim.hosts())
-      host->configure([&](NodeSettings& settings) { settings.sync_replication = is_on; });
+      host->configure([&](NodeSettings& settings) { settings.sync_replication = yes_or_no(is_on); });
     stage.sim.run_for(seconds{5});
   };
   stage.restart_and_write(stage.primary);

@@ -168,6 +168,45 @@ TEST_F(RecoveryTest, SynchronousWaits) {
   EXPECT_EQ(wait_for({loaded('a', 1, 100), listed(absent('b'))}), kForever) << "no member has restarted";
 }
 
+TEST_F(RecoveryTest, AnAutomaticShardGivesUpASilentMemberOnlyWhereRedisWouldServe) {
+  situation.is_synchronous = situation.is_automatic = true;
+  const std::vector restarted_primary{listed(loaded('a', 1, 100)), listed(absent('b'))};
+  EXPECT_EQ(wait_for(restarted_primary), kLongWait);
+  EXPECT_TRUE(recovery.decision().drops_members);
+  EXPECT_EQ(wait_for({listed(loading(loaded('a', 1, 100))), listed(absent('b'))}), kForever);
+
+  const std::vector restarted_replica{listed(with(absent('a'), &ShardCopy::is_owner)),
+                                      listed(loaded('b', 1, 100))};
+  EXPECT_EQ(wait_for(restarted_replica), kForever);
+  situation.allows_any_age = true;
+  EXPECT_EQ(wait_for(restarted_replica), kLongWait);
+  EXPECT_EQ(recovery.decision().winner.view().front(), 'b');
+
+  situation.member_timeout = 30s;
+  EXPECT_EQ(wait_for(restarted_primary), 30s) << "sync-recovery-timeout keeps its meaning";
+  situation.member_timeout = 0s;
+  situation.is_automatic = false;
+  EXPECT_EQ(wait_for(restarted_primary), kForever);
+  EXPECT_EQ(wait_for(restarted_replica), kForever);
+}
+
+TEST_F(RecoveryTest, TheAutomaticWaitStartsAgainWhenTheMajorityIsLost) {
+  situation.is_synchronous = situation.is_automatic = true;
+  situation.now = kBegin;
+  const auto is_dropped_after = [&](milliseconds span, bool has_majority) {
+    situation.has_majority = has_majority;
+    for (const MonoTime end = situation.now + span; situation.now < end;) {
+      situation.now += 500ms;
+      recovery.update(situation, std::vector{listed(loaded('a', 1, 100)), listed(absent('b'))});
+    }
+    return recovery.decision().drops_members;
+  };
+  EXPECT_FALSE(is_dropped_after(kLongWait - 1s, true));
+  EXPECT_FALSE(is_dropped_after(kForever, false));
+  EXPECT_FALSE(is_dropped_after(kLongWait - 1s, true));
+  EXPECT_TRUE(is_dropped_after(1s, true));
+}
+
 TEST_F(RecoveryTest, TheMemberTimeoutCountsFromWhenTheMemberWasLastPresent) {
   situation.is_synchronous = true;
   situation.member_timeout = 30s;

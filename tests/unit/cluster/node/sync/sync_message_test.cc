@@ -33,6 +33,14 @@ Message sample_message() {
                                   true}}};
 }
 
+// Returns the message as release 0.4.0 encodes it. The default AutoReport has eight fields that are zero.
+std::string encode_without_auto_report(const Message& message) {
+  constexpr std::string_view kDefaultReport = "0,0,0,0,0,0,0,0,";
+  const std::string text = encode(message);
+  EXPECT_TRUE(text.ends_with(kDefaultReport));
+  return text.substr(0, text.size() - kDefaultReport.size());
+}
+
 TEST(SyncMessage, SurvivesEncodingAndIgnoresAppendedFields) {
   EXPECT_EQ(parse_message(encode(sample_message())), sample_message());
   EXPECT_EQ(parse_message(encode(sample_message()) + "1,later,"), sample_message());
@@ -40,12 +48,35 @@ TEST(SyncMessage, SurvivesEncodingAndIgnoresAppendedFields) {
 
 TEST(SyncMessage, ATruncationIsRejected) {
   const std::string text = encode(sample_message());
+  const std::size_t older_size = encode_without_auto_report(sample_message()).size();
   for (std::size_t size = 0; size < text.size(); ++size)
-    EXPECT_FALSE(parse_message(text.substr(0, size))) << size;
+    EXPECT_EQ(parse_message(text.substr(0, size)).has_value(), size == older_size) << size;
+}
+
+TEST(SyncMessage, AMessageOfRelease040HasNoAutoReport) {
+  EXPECT_EQ(parse_message(encode_without_auto_report(sample_message())), sample_message());
+}
+
+TEST(SyncMessage, EachFieldOfTheAutoReportIsAppendedAndSurvivesEncoding) {
+  const std::vector<AutoReport> reports{{.is_auto = true},
+                                        {.may_diverge = true},
+                                        {.is_streaming = true},
+                                        {.finds_far = true},
+                                        {.is_placed = true},
+                                        {.is_empty = true},
+                                        {.guarantee = {Guarantee::kHolds}},
+                                        {.guarantee = {Guarantee::kFarReplica, repeated_id('b')}}};
+  for (const AutoReport& report : reports) {
+    Message message = sample_message();
+    message.automatic = report;
+    EXPECT_TRUE(encode(message).starts_with(encode_without_auto_report(sample_message())));
+    EXPECT_EQ(parse_message(encode(message)), message);
+    EXPECT_EQ(parse_message(encode(message) + "1,later,"), message);
+  }
 }
 
 TEST(SyncMessage, TheLeaseAndTheReportsAreEncodedAsOptionalsThatAreSet) {
-  EXPECT_TRUE(encode(sample_message())
+  EXPECT_TRUE(encode_without_auto_report(sample_message())
                   .ends_with(",1,1,7e,384,1,1,7f,320,0,1,0,1,6,1,aa,bb,1,0,1,1,1,cc," +
                              repeated_id('b').str() + ",dd,3,1,"));
 }
