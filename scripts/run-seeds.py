@@ -29,7 +29,7 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 PROGRAMS = {"runs": "sim_tests", "sentinel": "sentinel_sim_tests", "rewrite": "sim_rewrite"}
-SYNCHRONOUS_SUITES = {"GroupSeeds", "LossySeeds", "ProductionSeeds", "QuorumSeeds", "SickSeeds", "SyncSeeds", "WitnessSeeds"}
+SYNCHRONOUS_SUITES = {"AutoSeeds", "GroupSeeds", "LossySeeds", "ProductionSeeds", "QuorumSeeds", "SickSeeds", "SyncSeeds", "WitnessSeeds"}
 # The same rate as MissRate in tests/sim/rules/exemption_limits.h, which sees only one batch.
 MAX_MISSES, PER_SEEDS = 10, 5000
 # Some tests run several seeds for each one that is requested, so the next batch starts this many times further on.

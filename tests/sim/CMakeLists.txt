@@ -89,8 +89,8 @@ function(skein_plant program list)
   target_link_libraries(${program} PRIVATE ${objects})
 endfunction()
 
-skein_sim_test(sim_planted_bugs planted_bugs_tests planted_bugs_test.cc planted_history_bugs_test.cc planted_member_bugs_test.cc
-               planted_window_bugs_test.cc)
+skein_sim_test(sim_planted_bugs planted_bugs_tests planted_auto_bugs_test.cc planted_bugs_test.cc planted_history_bugs_test.cc
+               planted_member_bugs_test.cc planted_window_bugs_test.cc)
 skein_plant(planted_bugs_tests plant_bugs.cmake cluster_forming cluster_gossip cluster_node cluster_settings replication replication_commit)
 
 skein_sim_test(sim_sentinel_bugs sentinel_bugs_tests sentinel/sentinel_bugs_test.cc)

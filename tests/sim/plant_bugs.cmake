@@ -1096,4 +1096,37 @@ plant(replication/dataset_history.cc
   [[!is_in_cluster && sent.former &&]]
   [[!sim::has_history_bug("ignore_restart_of_primary") && !is_in_cluster && sent.former &&]])
 
+plant(cluster/node/state/sync_policy.cc
+  [[    if (index == kSelf || node.has_failed()) return;]]
+  [[    if (sim::has_auto_bug("turn_off_for_silent_node") && node.is_flagged()) found = {insync::Guarantee::kFarReplica, node.id};
+    if (index == kSelf || node.has_failed()) return;]])
+plant(cluster/node/state/sync_policy.cc
+  [[if (voter_since >= ]]
+  [[if ((voter_since && sim::has_auto_bug("measure_only_replicas")) || voter_since >= ]])
+plant(cluster/node/state/sync_policy.cc
+  [[data_.replicas_syncing > 0]]
+  [[(data_.replicas_syncing > 0 && !sim::has_auto_bug("turn_on_during_full_sync"))]])
+plant(cluster/node/failover/sync_exits.cc
+  [[  end_series(cause, now);]]
+  [[  end_series(cause, now);
+  if (sim::has_auto_bug("force_votes_after_end")) const_cast<ManualFailoverState&>(uses_.mf_state).bid().force(now.mono);]])
+plant(cluster/node/failover/sync_exits.cc
+  [[record.members.size() == 1 && has_stopped_serving]]
+  [[(record.members.size() == 1 || (sim::has_auto_bug("end_series_of_two_members") && has_stopped_serving(record.members.back(), now))) && has_stopped_serving]])
+plant(cluster/node/failover/sync_exits.cc
+  [[is_confirmed = ]]
+  [[is_confirmed = sim::has_auto_bug("replace_acceptors_unconfirmed") || ]])
+plant(cluster/node/failover/promotion.cc
+  [[uses_.records.begin_series(false);]]
+  [[if (!sim::has_auto_bug("keep_old_record_after_election")) uses_.records.begin_series(false);]])
+plant(cluster/node/rules/recovery.cc
+  [[since = std::max(since, majority_since_);]]
+  [[if (!sim::has_auto_bug("give_up_without_majority")) since = std::max(since, majority_since_);]])
+plant(cluster/node/sync/candidates.cc
+  [[  prefer_placed_file(copies);]]
+  [[  if (!sim::has_auto_bug("ignore_placed_file")) prefer_placed_file(copies);]])
+plant(cluster/node/state/sync_messages.cc
+  [[return is_missed &&]]
+  [[return !sim::has_auto_bug("hide_missed_record") && is_missed &&]])
+
 write_planted()

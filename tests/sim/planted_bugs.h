@@ -236,6 +236,8 @@ struct PlantedBugs {
   std::string_view cache_bug;
   // The name of a bug in DatasetHistory.
   std::string_view history_bug;
+  // The name of a bug in the rules of `sync-replication auto`.
+  std::string_view auto_bug;
 };
 
 inline PlantedBugs planted;
@@ -245,6 +247,7 @@ inline PlantedBugs planted;
 [[nodiscard]] inline bool has_stall_bug(std::string_view name) { return planted.stall_bug == name; }
 [[nodiscard]] inline bool has_cache_bug(std::string_view name) { return planted.cache_bug == name; }
 [[nodiscard]] inline bool has_history_bug(std::string_view name) { return planted.history_bug == name; }
+[[nodiscard]] inline bool has_auto_bug(std::string_view name) { return planted.auto_bug == name; }
 // While `claim_before_saving` shows its claim.
 inline bool waits_for_nothing = false;
 

@@ -104,6 +104,7 @@ void Sim::count_misses(bool has_overrides) {
 
 void Sim::look_around() {
   data_witness_.writes().review_migrations();
+  data_witness_.writes().observe_manual_failovers();
   data_witness_.promotions().observe(network_);
   if (SyncRules* rules = data_witness_.sync_rules()) rules->observe_faults(hosts_, network_);
   if (watches_isolation_) isolation_.look(hosts_, network_, queue_.now(), journal_);
@@ -129,7 +130,7 @@ void Sim::set_up_hosts(const ClusterShape& shape) {
   settings.min_sync_replicas = shape.min_sync_replicas;
   settings.quorum = shape.quorum;
   settings.replica_validity_factor = shape.validity_factor;
-  if (shape.is_synchronous()) data_witness_.use_sync_rules();
+  if (shape.is_synchronous()) data_witness_.use_sync_rules(shape.sync_replication == SyncMode::kAuto);
   const ReplicationSettings& sync = shape.replication;
   journal_.detail(fmt::format(
       "node timeout {} ms, validity factor {}, persistence {}, bus extensions {}, ping period {} s, "
@@ -166,10 +167,13 @@ Host& Sim::replace_disk(HostId id) {
   return host(id);
 }
 
-Cluster Sim::cluster(ClusterShape shape) {
+Cluster Sim::cluster(ClusterShape shape, const std::function<void(Host&)>& prepare) {
   Cluster cluster(*this, shape);
   set_up_hosts(shape);
-  for (const auto& host : hosts_) host->start();
+  for (const auto& host : hosts_) {
+    if (prepare) prepare(*host);
+    host->start();
+  }
   run_for(100ms);
   for (std::uint32_t i = 0; i < shape.nodes() && shape.gives_epochs; ++i) {
     const auto epoch = std::to_string(i + 1);

@@ -98,7 +98,8 @@ class Sim {
   Sim& operator=(const Sim&) = delete;
 
   // Starts the members and joins them as redis-cli does; on return all agree.
-  Cluster cluster(ClusterShape shape);
+  // `prepare` can change each host before its first start.
+  Cluster cluster(ClusterShape shape, const std::function<void(Host&)>& prepare = {});
   // The same without the joining: every member starts from a file that names all. For
   // clusters of many hundreds.
   Cluster restored_cluster(ClusterShape shape);

@@ -205,6 +205,22 @@ void Host::lose_data() {
   files_.replace_all(std::nullopt);
 }
 
+void Host::place_file(const Dataset& file) {
+  restore_backup(file);
+  placed_file_ = {starts_ + 1, file.offset()};
+}
+
+void Host::set_redis(bool runs_redis) {
+  note(runs_redis ? "runs Redis from now on" : "runs Skein from now on");
+  settings_.mark_packets = !runs_redis;
+  settings_.sync_replication = runs_redis ? SyncMode::kNo : SyncMode::kAuto;
+  // Redis ignores the shard records in nodes.conf, and omits them when it saves the file.
+  std::string text = disk_.read(kConf).value_or("");
+  constexpr std::string_view kVariable = " syncRecords ";
+  if (const std::size_t at = text.find(kVariable); runs_redis && at != std::string::npos)
+    install_conf(text.erase(at, text.find_first_of(" \n", at + kVariable.size()) - at));
+}
+
 void Host::revert_to_snapshot() {
   if (!is_up()) files_.remove_aof();
 }
@@ -247,6 +263,8 @@ void Host::give_data_facts() {
   facts.disk_fails = faults_.refuses_writes;
   facts.save_fails = save_ && has_save_failed_;
   facts.accept_fails = faults_.lacks_descriptors;
+  facts.may_diverge = is_writable_;
+  facts.is_placed_file = placed_file_ == std::pair(starts_, data_.data().offset());
   facts.is_busy = faults_.script_since.has_value();
   if (facts.is_busy)
     facts.script_time = std::chrono::duration_cast<milliseconds>(world_.queue.now() - *faults_.script_since);

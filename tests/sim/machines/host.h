@@ -99,6 +99,15 @@ class Host final : public Peer {
   void revert_to_snapshot();
   // Makes the next start load this file. The host must be down.
   void restore_backup(const Dataset& file) { files_.replace_all(file); }
+  // The same, and that process recognizes the file as one that an operator has put in place.
+  void place_file(const Dataset& file);
+  // Makes later starts behave as Redis, or as Skein with `sync-replication auto`. The host must be down.
+  void set_redis(bool runs_redis);
+  [[nodiscard]] bool runs_redis() const { return !settings_.mark_packets; }
+  // Sets whether the node reports `replica-read-only no`. No client writes to it as a replica.
+  void set_writable(bool is_writable) { is_writable_ = is_writable; }
+  [[nodiscard]] bool is_writable() const { return is_writable_; }
+  [[nodiscard]] bool is_far() const { return world_.network.is_far(machine_); }
   void set_persistence(Persistence persistence);
   // Whether the process is loading its own RDB file, whose version is known meanwhile.
   [[nodiscard]] bool loads_snapshot() const { return loads_snapshot_ && is_loading_; }
@@ -331,6 +340,8 @@ class Host final : public Peer {
   DataFiles files_;
   std::optional<SavedBacklog> backlog_file_;
   bool loads_snapshot_ = false;
+  std::pair<std::uint64_t, ReplOffset> placed_file_{};  // The start that loads it, and its offset.
+  bool is_writable_ = false;
   WorldTime snapshot_at_{};
   nanoseconds load_time_{0};
   bool is_loading_ = false;

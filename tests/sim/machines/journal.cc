@@ -24,6 +24,9 @@ std::string_view event_name(EventKind kind) {
     case EventKind::kRead: return "reads";
     case EventKind::kRecord: return "shard records";
     case EventKind::kRecovery: return "recoveries after restarts";
+    case EventKind::kTurnedOff: return "shards turned off";
+    case EventKind::kSeriesEnded: return "series ended";
+    case EventKind::kPossibleLoss: return "records after a possible loss";
     case EventKind::kOldKeyChecked: return "old keys checked";
     case EventKind::kFullCopy: return "full copies";
     case EventKind::kLastCopy: return "last copies replaced";

@@ -34,6 +34,9 @@ enum class EventKind : std::uint8_t {
   kRead,
   kRecord,
   kRecovery,
+  kTurnedOff,     // By a record that the acceptors have chosen.
+  kSeriesEnded,   // By rule A3.
+  kPossibleLoss,  // A record whose primary has used rule A3 or A4.
   kOldKeyChecked,
   kFullCopy,
   kLastCopy,

@@ -402,10 +402,11 @@ bool Network::can_connect(MachineId from, const std::string& ip, std::uint16_t p
 nanoseconds Network::draw_delay(MachineId from) {
   const Weather& weather = body(from).weather;
   const auto usual = draw_between(random_, weather.least_delay, weather.most_delay);
-  if (!weather.has_outliers) return usual;
+  const nanoseconds distance = body(from).distance;
+  if (!weather.has_outliers) return distance + usual;
   // A long tail: one in fifty takes ten times as long, one in a thousand a hundred times.
-  if (random_.one_in(1000)) return usual * 100;
-  return random_.one_in(50) ? usual * 10 : usual;
+  if (random_.one_in(1000)) return distance + usual * 100;
+  return distance + (random_.one_in(50) ? usual * 10 : usual);
 }
 
 std::optional<MachineId> Network::listener_at(const std::string& ip, std::uint16_t bus_port) const {

@@ -118,6 +118,12 @@ class Network {
   void inject(MachineId to, std::string from_ip, PacketBytes bytes, bool is_damaged);
   void stall_links(MachineId machine, nanoseconds span);
   [[nodiscard]] Weather& weather(MachineId machine) { return at(machine).weather; }
+  // Delays every packet from the machine by this much. That is no fault, so it outlasts Sim::heal().
+  void set_distance(MachineId machine, nanoseconds delay) { at(machine).distance = delay; }
+  [[nodiscard]] bool is_slow(MachineId machine) const {
+    return at(machine).weather.most_delay > Weather{}.most_delay;
+  }
+  [[nodiscard]] bool is_far(MachineId machine) const { return at(machine).distance > nanoseconds{0}; }
 
  private:
   struct ConnectionId {
@@ -161,6 +167,7 @@ class Network {
     bool has_address = true;
     std::uint64_t next_inbound = 1;
     Weather weather;
+    nanoseconds distance{0};
     WorldTime disturbed_until{};
     std::map<LinkId, EndRef> ends;
     std::map<MachineId, PacketBytes> last_sent;  // kept only while packets are repeated

@@ -151,7 +151,7 @@ Exemption AvailabilityRule::explain_outage(Shard shard) const {
 
 Exemption AvailabilityRule::explain_own_outage(Shard shard) const {
   if (!redis_has_primary(shard)) return exemption::kDownLikeRedis;
-  if (cluster_.shape().is_synchronous()) return explain_by_record(shard);
+  if (is_synchronous(shard)) return explain_by_record(shard);
   if (const Host& primary = owner(shard); is_present(primary) && primary.is_loading()) {
     const auto has_as_much = [&](const Host* host) {
       return is_present(*host) && has_synced_since_start(*host) &&
@@ -178,9 +178,15 @@ const insync::Record* AvailabilityRule::newest_record(Shard shard) const {
   return record;
 }
 
+bool AvailabilityRule::is_synchronous(Shard shard) const {
+  if (!is_automatic()) return cluster_.shape().is_synchronous();
+  const insync::Record* record = newest_record(shard);
+  return record != nullptr && record->is_on;
+}
+
 std::optional<insync::RecordId> AvailabilityRule::vacant_record(Shard shard) const {
   const insync::Record* record = newest_record(shard);
-  if (record == nullptr) return std::nullopt;
+  if (record == nullptr || !record->is_on) return std::nullopt;
   const Host& primary = *sim_.data().hosts().at(record->primary().node);
   return is_present(primary) && primary.node().sync.sync_identity() == record->primary()
              ? std::nullopt
@@ -208,6 +214,12 @@ Exemption AvailabilityRule::explain_by_record(Shard shard) const {
   if (uses_node_quorum() && !has_quorum)
     return must_have_quorum() ? Exemption{} : exemption::kDownWithoutNodes;
   if (intact == record->members.size()) return {};
+  if (is_automatic()) {
+    if (intact > 0) return {};
+    const bool has_lost_members =
+        record->members.size() > 1 && !is_present(owner(shard)) && (present == 0 || !has_complete_files);
+    return has_lost_members ? exemption::kDownWithoutMembers : explain_by_load(shard);
+  }
   if (present == 0) {
     const auto was_left_out = [&](const Host* host) { return had_time_to_join(*host, *record); };
     return std::ranges::any_of(nodes(shard), was_left_out) ? Exemption{} : exemption::kDownWithoutMember;
@@ -247,7 +259,20 @@ bool AvailabilityRule::may_wait_for_absent_node(Shard shard) const {
            version_held_by(*host) > version_held_by(primary);
   };
   return std::ranges::none_of(nodes(shard), has_data) ||
-         (!cluster_.shape().is_synchronous() && std::ranges::any_of(nodes(shard), has_shown_more));
+         (!is_synchronous(shard) && std::ranges::any_of(nodes(shard), has_shown_more));
+}
+
+// Rule A4: no present member has kept running, and another is absent.
+bool AvailabilityRule::may_wait_for_member(Shard shard) const {
+  if (!is_automatic() || !is_synchronous(shard)) return false;
+  bool has_absent_member = false;
+  const auto& members = newest_record(shard)->members;
+  for (const insync::Member& member : members) {
+    const Host& host = *sim_.data().hosts().at(member.node);
+    if (is_present(host) && host.node().sync.sync_identity() == member) return false;
+    has_absent_member = has_absent_member || !is_present(host);
+  }
+  return has_absent_member && members.size() > 1;
 }
 
 nanoseconds AvailabilityRule::longest_wait() const {
@@ -256,7 +281,8 @@ nanoseconds AvailabilityRule::longest_wait() const {
   // The rest covers TCP's backoff and the wait for a silent node.
   const nanoseconds wait = 6 * timeout + seconds{5};
   for (Shard shard; shard.value < shards_.size(); ++shard.value) {
-    if (may_wait_for_absent_node(shard)) return wait + 2 * timeout + seconds{10};
+    if (may_wait_for_absent_node(shard) || may_wait_for_member(shard))
+      return wait + 2 * timeout + seconds{10};
   }
   return wait;
 }

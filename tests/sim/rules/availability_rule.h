@@ -41,6 +41,8 @@ class AvailabilityRule {
 
  private:
   [[nodiscard]] bool uses_node_quorum() const { return cluster_.shape().quorum == ClusterQuorum::kNodes; }
+  [[nodiscard]] bool is_automatic() const { return cluster_.shape().sync_replication == SyncMode::kAuto; }
+  [[nodiscard]] bool is_synchronous(Shard shard) const;
   void observe_disturbances();
   [[nodiscard]] bool must_have_quorum() const;
   // The last period in which a replica kept up with its running primary.
@@ -57,6 +59,7 @@ class AvailabilityRule {
   [[nodiscard]] bool redis_has_primary(Shard shard) const;
   [[nodiscard]] Exemption explain_own_outage(Shard shard) const;
   [[nodiscard]] Exemption explain_by_record(Shard shard) const;
+  [[nodiscard]] bool may_wait_for_member(Shard shard) const;
   [[nodiscard]] Exemption explain_by_load(Shard shard) const;
   [[nodiscard]] bool may_wait_for_absent_node(Shard shard) const;
   [[nodiscard]] bool had_time_to_join(const Host& replica, const insync::Record& record) const;

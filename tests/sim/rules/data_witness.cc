@@ -29,8 +29,10 @@ DataWitness::DataWitness(const EventQueue& queue, Journal& journal)
 
 DataWitness::~DataWitness() = default;
 
-void DataWitness::use_sync_rules() {
-  sync_ = std::make_unique<SyncRules>(*this, writes_->ledger(), journal_);
+void DataWitness::use_sync_rules(bool is_automatic) {
+  sync_ = std::make_unique<SyncRules>(*this, writes_->ledger(), journal_, is_automatic);
+  checks_writers_ = is_automatic;
+  if (is_automatic) writes_->require_documented_second_writers();
 }
 
 void DataWitness::on_read(const Host& host, const WriteRequest& read) {
@@ -86,6 +88,7 @@ void DataWitness::on_promoted(const Host& host, PromotionKind kind) {
     places_[host.node().id()] = place_of(former);
   }
   last_copies_->on_promoted(host);
+  if (checks_writers_) writes_->note_promotion(host, kind);
   sync_ ? writes_->interrupt_migrations(host) : writes_->on_promoted(host, kind, may_lack_writes);
 }
 
@@ -97,7 +100,8 @@ void DataWitness::on_acknowledged(const Host& host, Slot slot, KeyValue value) {
   last_copies_->on_acknowledged(host, value);
   migrations_.on_acknowledged(host, slot, value);
   if (!host.node().topology().self().is_primary()) broken(host, "acknowledges a write as a replica");
-  sync_ ? sync_->on_shown(host, value, queue_.now()) : writes_->on_acknowledged(host, value);
+  if (checks_writers_) writes_->on_acknowledged(host, value);
+  if (sync_) sync_->on_shown(host, value, queue_.now());
 }
 
 void DataWitness::on_full_copy_served(const Host& host) {
@@ -168,7 +172,7 @@ std::uint64_t DataWitness::count_lost_writes() const { return writes_->lost_writ
 
 void DataWitness::check_final_data() {
   for (const auto& [at, value] : resting_) {
-    if (allows_key_loss_ && writes_->may_be_lost(value)) continue;
+    if (allows_key_loss_ && (writes_->may_be_lost(value) || (sync_ && sync_->was_given_up(value)))) continue;
     journal_.count(EventKind::kOldKeyChecked);
     const Host* owner = find_owner(at.slot);
     if (owner != nullptr && owner->data().data().value(at.slot, at.key) == value) continue;

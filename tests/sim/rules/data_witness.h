@@ -42,7 +42,10 @@ class DataWitness {
 
   [[nodiscard]] WriteRules& writes() { return *writes_; }
   // Checks writes against the guarantee of synchronous replication (sync_rules.h) instead of write_rules.h.
-  void use_sync_rules();
+  // With `is_automatic`, shards may also be asynchronous, so the check for a second writer stays on.
+  void use_sync_rules(bool is_automatic = false);
+  // Turns that check off, for a run in which an operator bypasses elections.
+  void allow_second_writers() { checks_writers_ = false; }
   [[nodiscard]] PromotionRules& promotions() const { return *promotions_; }
   [[nodiscard]] RecoveryRules& recoveries() { return recoveries_; }
   [[nodiscard]] const RecoveryRules& recoveries() const { return recoveries_; }
@@ -115,6 +118,7 @@ class DataWitness {
   MigrationRules migrations_;
   std::map<SlotKey, KeyValue> resting_;
   bool allows_key_loss_ = false;
+  bool checks_writers_ = true;
   std::map<const Host*, WorldTime> last_acknowledgement_;
   std::map<std::pair<NodeId, MachineId>, WorldTime> offers_;  // by the primary, the last one
   std::set<const Host*> got_takeover_;

@@ -42,10 +42,15 @@ inline constexpr Exemption kTwoCopyWindow{"lost: the two-copy window", {.seeds =
 inline constexpr Exemption kSyncRecoveryTimeout{"lost: sync-recovery-timeout has passed", {.seeds = 4}};
 inline constexpr Exemption kSyncTakeover{"lost: TAKEOVER overrode the in-sync set", {.seeds = 2}};
 inline constexpr Exemption kSyncResharding{"lost: key-by-key resharding under faults", {.seeds = 2}};
+// These apply only with `sync-replication auto`.
+inline constexpr Exemption kSyncEnded{"lost: the only member had failed (rule A3)",
+                                      {.seeds = 10, .writes = 1}};
+inline constexpr Exemption kSyncLongWait{"lost: the wait for a member had ended (rule A4)", {.seeds = 5}};
 
 // Reasons why a read may miss a write that is not lost.
 inline constexpr Exemption kStaleWhileOff{"stale: sync-replication was off or pending", {.seeds = 1}};
 inline constexpr Exemption kStaleAfterTakeover{"stale: two primaries after TAKEOVER", {.seeds = 1}};
+inline constexpr Exemption kStaleAfterEnd{"stale: the series had ended (rule A3)", {.seeds = 1}};
 inline constexpr Exemption kStaleInResharding{"stale: key-by-key resharding under faults", {.seeds = 5}};
 
 // Reasons why a primary may acknowledge a write after a newer promotion for the slot.
@@ -67,6 +72,7 @@ inline constexpr Exemption kDownWithoutQuorum{"down: no quorum of acceptors", {.
 inline constexpr Exemption kDownWithoutNodes{"down: more lost than cluster-quorum nodes survives",
                                              {.seeds = 30}};
 inline constexpr Exemption kDownWithoutMember{"down: outdated replica", {.seeds = 2}};
+inline constexpr Exemption kDownWithoutMembers{"down: all of several members are lost", {.seeds = 1}};
 inline constexpr Exemption kDownWithoutProof{"down: unproven files", {.seeds = 15}};
 inline constexpr Exemption kDownForLateRecord{"down: a late record repeats the wait", {.seeds = 3}};
 inline constexpr Exemption kDownWhileLoading{"down: loading", {.seeds = 6}};

@@ -26,6 +26,10 @@ nanoseconds RecoveryRules::longest_silence(const Host& host, const Host& other) 
   return std::max<nanoseconds>(known.longest_gap, queue_.now() - known.last);
 }
 
+bool RecoveryRules::has_heard(const Host& host, const Host& other) const {
+  return contact(host, other.node_id()).last > host.started_at();
+}
+
 void RecoveryRules::check_choice(const Host& chooser, const std::optional<DataVersion>& chosen,
                                  const Host& other, Exemption excuse) const {
   const Dataset& data = other.data().data();

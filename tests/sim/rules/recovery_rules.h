@@ -27,6 +27,7 @@ class RecoveryRules {
                     Exemption excuse = {}) const;
   // Returns the longest time for which the running process of `host` has had no answer from `other`.
   [[nodiscard]] nanoseconds longest_silence(const Host& host, const Host& other) const;
+  [[nodiscard]] bool has_heard(const Host& host, const Host& other) const;
 
  private:
   struct Contact {

@@ -81,6 +81,36 @@ void SyncRules::end_protection(const SlotBitmap& slots) {
   }
 }
 
+// A slot also loses its protection when it migrates to an asynchronous shard, or its primary runs Redis.
+void SyncRules::end_protection_of_unprotected_slots(const Host& host) {
+  const Topology& topology = host.node().topology();
+  const insync::Record* record = host.node().sync.shard_record();
+  if (!topology.self().is_voter() || (is_in_force(record) && !has_ended(*record))) return;
+  const std::pair seen(host.starts(), topology.slots_revision());
+  if (std::exchange(unprotected_[&host], seen) == seen) return;
+  for (KeyValue value = 1; value <= ledger_.last(); ++value) {
+    if (topology.owner(ledger_.at(value).slot) == kSelf && (host.runs_redis() || has_moved(value)))
+      outcome(value).is_protected = false;
+  }
+}
+
+// Returns whether rule A3 has ended the record's series, and a node still has that record or a newer one. The
+// old primary may not know that yet, and then acknowledges writes as an asynchronous one would.
+bool SyncRules::has_ended(const insync::Record& record) const {
+  if (!automatic_) return false;
+  return std::ranges::any_of(automatic_->exits(), [&](const insync::RecordId& exit) {
+    return exit.shard == record.id.shard && exit > record.id &&
+           std::ranges::any_of(seen_, [&](const auto& entry) {
+             return entry.second.shard == exit.shard && entry.second >= exit;
+           });
+  });
+}
+
+bool SyncRules::was_given_up(KeyValue value) {
+  const Outcome& one = outcome(value);
+  return automatic_ && (!one.is_protected || one.exemption == exemption::kSyncLongWait);
+}
+
 // The effects of a TAKEOVER last until all nodes are up and agree on the slot's owner and its series.
 bool SyncRules::is_contested(const Host& host, Slot slot) {
   if (!contested_.has(slot)) return false;
@@ -109,6 +139,7 @@ void SyncRules::check_real_time_order(const Host& host, const WriteRequest& read
   if (seen == newest->second || !must_survive(newest->second)) return;
   if (!is_in_force(host.node().sync.shard_record()))
     return journal_.count_exemption(exemption::kStaleWhileOff);
+  if (has_ended(*host.node().sync.shard_record())) return journal_.count_exemption(exemption::kStaleAfterEnd);
   if (contested_.has(read.slot)) return journal_.count_exemption(exemption::kStaleAfterTakeover);
   if (has_moved(newest->second) && !cluster_.migrations().is_in_use())
     return journal_.count_exemption(exemption::kStaleInResharding);
@@ -124,6 +155,10 @@ void SyncRules::on_shown(const Host& host, KeyValue value, WorldTime now) {
   const WriteLedger::Write& write = ledger_.at(value);
   if (is_contested(host, write.slot)) {
     if (!outcome(value).is_protected) outcome(value).exemption = exemption::kSyncTakeover;
+    return;
+  }
+  if (has_ended(*own)) {
+    if (!outcome(value).is_protected) outcome(value).is_ended = true;
     return;
   }
   // A deposed primary may not know yet that its successor has turned the setting off.
@@ -154,7 +189,8 @@ void SyncRules::on_shown(const Host& host, KeyValue value, WorldTime now) {
 }
 
 void SyncRules::on_restored(const Host& target, KeyValue value) {
-  outcome(value).has_asynchronous_target = !is_in_force(target.node().sync.shard_record());
+  const insync::Record* record = target.node().sync.shard_record();
+  outcome(value).has_asynchronous_target = !is_in_force(record) || has_ended(*record);
   outcome(value).last_target = &target;
 }
 
@@ -180,11 +216,17 @@ void SyncRules::on_copies_replaced(KeyValue value) {
 
 void SyncRules::after_step(const Host& host) {
   claims_.after_step(host);
+  if (automatic_) {
+    automatic_->after_step(host);
+    end_protection_of_unprotected_slots(host);
+  }
   const insync::Record* record = host.node().sync.shard_record();
   if (record != nullptr &&
       (host.node().recovery.is_holding_back() || host.node().views.recovery_state() != "none"))
     versions_[&host] = version_of(host.data().data());
-  if (record == nullptr || std::exchange(seen_[&host], record->id) == record->id) return;
+  if (record == nullptr) return;
+  const insync::RecordId former = std::exchange(seen_[&host], record->id);
+  if (former == record->id) return;
   if (TermStart& start = term_starts_[&host]; start.term != record->term) {
     const insync::Member self = host.node().sync.sync_identity();
     const bool is_member = record->is_on && record->has(self) && host.data().is_in_sync();
@@ -196,7 +238,7 @@ void SyncRules::after_step(const Host& host) {
   if (known->second != *record)
     journal_.violation(
         fmt::format("{} has a second record with the number {}", host.name(), record->id.number));
-  if (is_new) on_new_record(host, *record);
+  if (is_new) on_new_record(host, *record, former);
 }
 
 void SyncRules::check_full_sync(const Host& replica, const Host& source) {
@@ -212,7 +254,22 @@ void SyncRules::check_full_sync(const Host& replica, const Host& source) {
                               replica.name(), source.name()));
 }
 
-void SyncRules::on_new_record(const Host& host, const insync::Record& record) {
+void SyncRules::on_off_record(const Host& host, const insync::Record& record, const insync::RecordId& known) {
+  const SlotBitmap& slots = shards_.at(record.id.shard).slots;
+  if (automatic_ && record.id.number > 0) automatic_->check_turned_off(record);
+  if (automatic_ && record.id.number == 0) {
+    // The winner of an election in an asynchronous shard writes such a record too. That excuses nothing.
+    const auto ended = records_.find(known);
+    if (ended == records_.end() || !ended->second.is_on) return;
+    automatic_->check_ended_series(host, ended->second, record.id);
+    for (const KeyValue value : missing_on(host, slots)) {
+      if (outcome(value).is_protected) outcome(value).is_ended = true;
+    }
+  }
+  end_protection(slots);
+}
+
+void SyncRules::on_new_record(const Host& host, const insync::Record& record, const insync::RecordId& known) {
   journal_.count(EventKind::kRecord);
   std::string members;
   for (const insync::Member& member : record.members)
@@ -226,7 +283,9 @@ void SyncRules::on_new_record(const Host& host, const insync::Record& record) {
                             record.id.number, members, record.is_on ? "" : " (off)"));
   Shard& shard = shards_[record.id.shard];
   if (shard.slots.empty()) shard.slots = host.node().topology().slots_of(kSelf);
-  if (!record.is_on) end_protection(shard.slots);
+  if (automatic_ && host.node().views.sync_info().possible_losses > 0)
+    journal_.count(EventKind::kPossibleLoss);
+  if (!record.is_on) on_off_record(host, record, known);
   // The first record of a series has no effect until it is saved.
   if (record.id.number == 0) return;
   insync::RecordId previous = record.id;
@@ -268,8 +327,10 @@ void SyncRules::check_winner(const Host& winner, const insync::Record& before) {
 
 void SyncRules::note_timeouts(const Host& winner, const insync::Record& before) {
   const milliseconds setting = winner.settings().sync_recovery_timeout;
-  if (setting == milliseconds{0}) return;
-  const milliseconds timeout = std::max<milliseconds>(setting, seconds{2}) * 99 / 100;
+  const bool is_unset = setting == milliseconds{0};
+  if (is_unset && !(automatic_ && automatic_->may_give_up(winner, before))) return;
+  const milliseconds timeout =
+      (is_unset ? AutoRules::long_wait(winner) : std::max<milliseconds>(setting, seconds{2})) * 99 / 100;
   for (const insync::Member& member : before.members) {
     const Host& other = *cluster_.hosts().at(member.node);
     // The winner measures the timeout with its own clock, which may be fast or slow.
@@ -292,6 +353,7 @@ void SyncRules::observe_faults(const std::vector<std::unique_ptr<Host>>& hosts, 
   for (const auto& path : network.faulty_paths()) faults_.insert(path);
   for (const auto& host : hosts) {
     if (host->starts() == 0) continue;
+    if (automatic_) automatic_->observe(*host, network.is_slow(host->machine()));
     const HostFaults& faults = host->faults();
     if (!host->is_running() || host->is_shutting_down() || host->has_disk_fault() || faults.refuses_writes ||
         faults.script_since)
@@ -354,7 +416,10 @@ void SyncRules::review_recovery(const Shard& shard, const insync::Record& before
                                    has_given_up(*winner, *cluster_.hosts().at(member.node));
                           }) &&
       !std::ranges::all_of(before.members, has_kept_data))
-    return exempt_missing(*winner, shard.slots, exemption::kSyncRecoveryTimeout);
+    return exempt_missing(*winner, shard.slots,
+                          winner->settings().sync_recovery_timeout > milliseconds{0}
+                              ? exemption::kSyncRecoveryTimeout
+                              : exemption::kSyncLongWait);
   exempt_moved_writes(*winner, before);
 }
 
@@ -394,8 +459,8 @@ void SyncRules::check_lost_writes() {
                       std::chrono::duration<double>(write.at.time_since_epoch()).count()));
     }
     journal_.count(EventKind::kLostWrite);
-    const Exemption otherwise =
-        outcome(value).is_protected ? exemption::kSyncResharding : exemption::kSyncOff;
+    Exemption otherwise = outcome(value).is_ended ? exemption::kSyncEnded : exemption::kSyncOff;
+    if (outcome(value).is_protected) otherwise = exemption::kSyncResharding;
     journal_.count_exemption(outcome(value).exemption.empty() ? otherwise : outcome(value).exemption);
   }
 }

@@ -8,11 +8,14 @@
 //  it.
 //  - At the end of a run, the owner of each slot has every protected write.
 //
+// A run with `sync-replication auto` also has the checks and the exits of auto_rules.h.
+//
 // tests/sim/README.md gives the exact conditions of the exemptions.
 #pragma once
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <tuple>
 #include <vector>
@@ -24,6 +27,7 @@
 
 #include "machines/journal.h"
 #include "machines/network.h"
+#include "rules/auto_rules.h"
 #include "rules/claim_rules.h"
 #include "rules/write_ledger.h"
 
@@ -34,8 +38,10 @@ struct WriteRequest;
 
 class SyncRules {
  public:
-  SyncRules(const DataWitness& cluster, const WriteLedger& ledger, Journal& journal)
-      : cluster_(cluster), ledger_(ledger), journal_(journal) {}
+  SyncRules(const DataWitness& cluster, const WriteLedger& ledger, Journal& journal, bool is_automatic)
+      : cluster_(cluster), ledger_(ledger), journal_(journal) {
+    if (is_automatic) automatic_.emplace(cluster, journal);
+  }
 
   // The host has acknowledged the write that stored this value, or has returned the value to a reader.
   void on_shown(const Host& host, KeyValue value, WorldTime now);
@@ -52,6 +58,8 @@ class SyncRules {
   void on_replaced(const Host& host) { replaced_.insert(&host); }
   void after_step(const Host& host);
   void check_lost_writes();
+  // Returns whether an automatic shard has given up its guarantee for this write.
+  [[nodiscard]] bool was_given_up(KeyValue value);
   // Records which machines and paths have a fault. Called several times per simulated second.
   void observe_faults(const std::vector<std::unique_ptr<Host>>& hosts, const Network& network);
 
@@ -59,6 +67,7 @@ class SyncRules {
   struct Outcome {
     bool is_shown = false;
     bool is_protected = false;
+    bool is_ended = false;  // The node that used rule A3 lacked it, or it was shown afterwards.
     bool has_asynchronous_target = false;
     const Host* last_target = nullptr;  // The last node to which MIGRATE sent a key with this write.
     const Host* moved_to = nullptr;     // The same, once the source has deleted its copy.
@@ -87,10 +96,14 @@ class SyncRules {
   [[nodiscard]] bool is_complete(const Host& host, const SlotBitmap& slots);
   void exempt_missing(const Host& host, const SlotBitmap& slots, Exemption reason);
   void end_protection(const SlotBitmap& slots);
-  void on_new_record(const Host& host, const insync::Record& record);
+  void end_protection_of_unprotected_slots(const Host& host);
+  [[nodiscard]] bool has_ended(const insync::Record& record) const;
+  // `known` identifies the record that the host had before.
+  void on_new_record(const Host& host, const insync::Record& record, const insync::RecordId& known);
+  void on_off_record(const Host& host, const insync::Record& record, const insync::RecordId& known);
   void check_winner(const Host& winner, const insync::Record& before);
   void note_timeouts(const Host& winner, const insync::Record& before);
-  // Returns whether sync-recovery-timeout has let this process of `winner` recover without the member.
+  // Returns whether a timeout has let this process of `winner` recover without the member.
   [[nodiscard]] bool has_given_up(const Host& winner, const Host& member) const;
   [[nodiscard]] bool spans_hosts(const insync::Record& record) const;
   [[nodiscard]] bool was_only_faulty_host(const insync::Record& record);
@@ -103,6 +116,9 @@ class SyncRules {
   const WriteLedger& ledger_;
   Journal& journal_;
   ClaimRules claims_{journal_};
+  std::optional<AutoRules> automatic_;
+  // The start count and the revision of the slot map with which each primary was last seen unprotected.
+  std::map<const Host*, std::pair<std::uint64_t, std::uint64_t>> unprotected_;
   std::vector<Outcome> outcomes_;  // Indexed by value.
   // The values of each key, with the times at which they became protected, oldest first.
   std::map<std::pair<Slot, KeyNumber>, std::vector<std::pair<WorldTime, KeyValue>>> protected_;

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include <skein/cluster/node/rules/takeover.h>
+
 #include "exemptions.h"
 #include "machines/host.h"
 
@@ -65,12 +67,22 @@ void WriteRules::on_acknowledged(const Host& host, KeyValue value) {
   check_single_writer(host, value);
 }
 
-void WriteRules::on_promoted(const Host& host, PromotionKind kind, bool may_lack_writes) {
+void WriteRules::note_promotion(const Host& host, PromotionKind kind) {
   const Topology& topology = host.node().topology();
   // FORCE and TAKEOVER do not wait for the lease of the primary that they replace.
   if (kind == PromotionKind::kElected || kind == PromotionKind::kCoordinated)
     promotions_.push_back({&host, host.followed(), shard_of(host), topology.self().config_epoch,
                            owned_or_importing(topology), queue_.now()});
+}
+
+void WriteRules::observe_manual_failovers() {
+  for (const auto& [id, host] : cluster_.hosts()) {
+    if (host->is_up() && host->node().is_yielding()) yielded_at_[host] = queue_.now();
+  }
+}
+
+void WriteRules::on_promoted(const Host& host, PromotionKind kind, bool may_lack_writes) {
+  const Topology& topology = host.node().topology();
   for (const OpenSlot& open : topology.importing()) on_set_slot(host, open.slot, "importing");
   for (const OpenSlot& open : topology.migrating()) on_set_slot(host, open.slot, "migrating");
   // Redis does not tell replicas about open slots, so there any failover interrupts a migration.
@@ -109,6 +121,8 @@ void WriteRules::check_single_writer(const Host& host, KeyValue value) {
   const Slot slot = ledger_.at(value).slot;
   const Epoch epoch = host.node().topology().self().config_epoch;
   const Epoch first_epoch = epoch_before_confirmation(host, epoch);
+  const insync::Record* record = host.node().sync.shard_record();
+  const bool has_members = record != nullptr && record->is_on && record->members.size() > 1;
   for (Promotion& later : promotions_) {
     if (later.winner == &host && later.epoch == first_epoch) later.has_acknowledged = true;
     // A confirmation may override a promotion only if the winner has acknowledged nothing.
@@ -117,6 +131,8 @@ void WriteRules::check_single_writer(const Host& host, KeyValue value) {
     const bool is_tied = later.epoch == own && later.replaced == host.node_id();
     if (later.winner == &host || (later.epoch <= own && !is_tied)) continue;
     if (!later.slots.has(slot)) continue;
+    // The members' acknowledgements of an earlier write can arrive late. SyncRules checks that they have it.
+    if (has_members && ledger_.at(value).at < later.at) continue;
     // MigrationRules checks the writers of different shards.
     if (cluster_.migrations().is_in_use() && !cluster_.migrations().is_same_shard(host, *later.winner))
       continue;
@@ -128,8 +144,23 @@ void WriteRules::check_single_writer(const Host& host, KeyValue value) {
         fmt::format("{} acknowledges a write to slot {} with epoch {}, {} us after {} was elected with {}",
                     host.name(), slot.value, epoch.value, (queue_.now() - later.at) / microseconds{1},
                     later.winner->name(), later.epoch.value);
-    return requires_single_writer_ ? journal_.violation(what) : journal_.miss(what);
+    const bool is_breach =
+        requires_single_writer_ || (requires_documented_case_ && !may_be_documented_case(host, later));
+    return is_breach ? journal_.violation(what) : journal_.miss(what);
   }
+}
+
+// The three cases need a manual failover, the replacement of another voter, or five primaries. The lease is
+// also weaker beside Redis nodes. A second writer in these cases still counts as a best-effort miss.
+bool WriteRules::may_be_documented_case(const Host& host, const Promotion& later) const {
+  const WorldTime begun = later.at - kTakeoverLimit;
+  const auto yielded = yielded_at_.find(&host);
+  const auto replaces_voter = [&](const Promotion& other) {
+    return other.shard != later.shard && other.at > begun;
+  };
+  return (yielded != yielded_at_.end() && yielded->second > begun) ||
+         std::ranges::any_of(promotions_, replaces_voter) || host.node().topology().voter_count() >= 5 ||
+         std::ranges::any_of(cluster_.hosts(), [](const auto& entry) { return entry.second->runs_redis(); });
 }
 
 // Witness::check_claims ends each of these cases as soon as `host` receives the winner's claim.

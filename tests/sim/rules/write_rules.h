@@ -25,6 +25,8 @@ class WriteRules {
 
   // Makes a second writer a violation. The one-fault tests call this, because promise 2 includes that check.
   void require_single_writer() { requires_single_writer_ = true; }
+  // Makes a second writer a violation unless a case of docs/internals/cluster.md can explain it.
+  void require_documented_second_writers() { requires_documented_case_ = true; }
 
   // Returns the value to store.
   KeyValue on_write(const Host& host, Slot slot, KeyNumber key);
@@ -37,7 +39,11 @@ class WriteRules {
   void on_serving(const Host& host) { review_restart(host, host); }
   void on_synced(const Host& host);
 
+  // Remembers the promotion for the check for a second writer.
+  void note_promotion(const Host& host, PromotionKind kind);
   void on_promoted(const Host& host, PromotionKind kind, bool may_lack_writes);
+  // Records which primaries have paused for a manual failover. Called several times per simulated second.
+  void observe_manual_failovers();
   void on_durable(const Host& host);
   // A primary with the config epoch `own` asks the voters to confirm it in the epoch `round`.
   void on_confirmation_request(const Host& primary, Epoch own, Epoch round);
@@ -85,6 +91,7 @@ class WriteRules {
   void check_single_writer(const Host& host, KeyValue value);
   // Returns the exemption under which `host` may still acknowledge writes to `slot`, or an empty one.
   [[nodiscard]] Exemption explain_second_writer(const Host& host, Slot slot, const Promotion& later) const;
+  [[nodiscard]] bool may_be_documented_case(const Host& host, const Promotion& later) const;
   [[nodiscard]] Epoch epoch_before_confirmation(const Host& primary, Epoch epoch) const;
 
   void exempt_missing_writes(const Host& host);
@@ -98,6 +105,8 @@ class WriteRules {
   const EventQueue& queue_;
   Journal& journal_;
   bool requires_single_writer_ = false;
+  bool requires_documented_case_ = false;
+  std::map<const Host*, WorldTime> yielded_at_;
   WriteLedger ledger_;
   std::vector<Promotion> promotions_;
   std::map<std::pair<const Host*, Epoch>, Epoch> confirmations_;  // maps a round to the epoch before it

@@ -86,11 +86,9 @@ void check_availability(Sim& sim, const Cluster& cluster, const AvailabilityRule
   }
 }
 
-}  // namespace
-
-SeedRun run_availability_seed(Seed seed, bool fails_test, ClusterQuorum quorum) {
+SeedRun run_ordinary_events(Seed seed, bool fails_test, SyncMode mode, ClusterQuorum quorum) {
   Random random((seed.value * 2) + 1);
-  ClusterShape shape{.zones = 3, .sync_replication = yes_or_no(seed.value % 2 == 0)};
+  ClusterShape shape{.zones = 3, .sync_replication = mode};
   shape.replicas_each = random.one_in(5) ? 2 : 1;
   shape.node_timeout = random.one_in(8) ? 5s : random.one_in(3) ? 1s : 2s;
   shape.has_all_slots = random.one_in(5);
@@ -144,6 +142,16 @@ SeedRun run_availability_seed(Seed seed, bool fails_test, ClusterQuorum quorum) 
               sim.journal().fingerprint()};
   if (!fails_test) static_cast<void>(sim.take_violation());
   return run;
+}
+
+}  // namespace
+
+SeedRun run_availability_seed(Seed seed, bool fails_test, ClusterQuorum quorum) {
+  return run_ordinary_events(seed, fails_test, yes_or_no(seed.value % 2 == 0), quorum);
+}
+
+SeedRun run_automatic_availability_seed(Seed seed) {
+  return run_ordinary_events(seed, true, SyncMode::kAuto, ClusterQuorum::kPrimaries);
 }
 
 }  // namespace skein::sim

@@ -9,5 +9,7 @@ namespace skein::sim {
 
 SeedRun run_availability_seed(Seed seed, bool fails_test = true,
                               ClusterQuorum quorum = ClusterQuorum::kPrimaries);
+// The same with `sync-replication auto`.
+SeedRun run_automatic_availability_seed(Seed seed);
 
 }  // namespace skein::sim

@@ -4,6 +4,7 @@
 
 #include "forming_stage.h"
 #include "seed_run.h"
+#include "sync_run.h"
 
 namespace skein::sim {
 
@@ -122,7 +123,8 @@ TEST(Forming, ThereIsOnePlanOrNone) {
     Random& random = sim.random();
     const ClusterShape shape{.primaries = static_cast<std::uint32_t>(1 + random.below(4)),
                              .replicas_each = static_cast<std::uint32_t>(1 + random.below(2)),
-                             .elections = false};
+                             .elections = false,
+                             .sync_replication = seed % 3 == 0 ? SyncMode::kNo : SyncMode::kAuto};
     // More than half of the seeds must be enough for the shards.
     set_up_seeds(sim, shape, random.one_in(3) ? std::max(2 * shape.primaries - 1, 2U) : shape.nodes());
     // The faults can orphan a primary, and a replica that migrates to it would change the planned roles.
@@ -136,6 +138,7 @@ TEST(Forming, ThereIsOnePlanOrNone) {
     make_trouble(sim, random, shape);
     sim.heal();
     await_wished(sim, shape, 90s);
+    if (shape.is_synchronous()) await_in_sync(sim);
     EXPECT_EQ(one_plan.primaries(), shape.primaries) << "seed " << seed;
   }
 }
@@ -255,10 +258,11 @@ TEST(Forming, AHugeDnsAnswerIsRefusedUntilItShrinks) {
 TEST(Forming, SixNodesServeWithinTenSecondsAndKeepNothingOfIt) {
   for (const std::uint32_t seeds : {6, 3}) {
     Sim sim{Seed{seeds}};
-    const ClusterShape shape{.node_timeout = 15s};
+    const ClusterShape shape{.node_timeout = 15s, .sync_replication = SyncMode::kAuto};
     set_up_seeds(sim, shape, seeds);
     start_all(sim);
     await_wished(sim, shape, 10s);
+    await_in_sync(sim, 5s);
     sim.run_for(20s);
     for (const auto& host : sim.hosts())
       EXPECT_EQ(host->node().unsaved_state(host->now()).state.forming, forming::FormingState{});

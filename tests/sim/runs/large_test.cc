@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "sim.h"
+#include "sync_run.h"
 
 namespace skein::sim {
 
@@ -55,12 +56,13 @@ class Large : public testing::Test {
     if (const char* wanted = std::getenv("SKEIN_SIM_NODES")) {
       nodes_ = static_cast<std::uint32_t>(std::strtoul(wanted, nullptr, 10));
     }
-    cluster_.emplace(
-        sim_.restored_cluster({.primaries = nodes_ / 2, .replicas_each = 1, .node_timeout = 15s}));
+    cluster_.emplace(sim_.restored_cluster(
+        {.primaries = nodes_ / 2, .replicas_each = 1, .node_timeout = 15s, .sync_replication = mode_}));
     ASSERT_TRUE(sim_.await(Agreement::kHealth, 120s));
     report("{} nodes agree after {:.0f} s\n", nodes_, in_seconds(sim_.elapsed()));
   }
 
+  SyncMode mode_ = SyncMode::kNo;
   std::uint32_t nodes_ = 100;
   Sim sim_{Seed{1}, Witness::Depth::kLight};
   std::optional<Cluster> cluster_;
@@ -101,6 +103,29 @@ TEST_F(Large, HalfOfThePrimaries) {
   EXPECT_EQ(heirs.serving, failing);
   report("half of the primaries are replaced and all slots served after {:.0f} s\n{}\n",
          in_seconds(sim_.elapsed() - fell_at), sim_.journal().tally().line());
+}
+
+class LargeAuto : public Large {
+ protected:
+  LargeAuto() { mode_ = SyncMode::kAuto; }
+};
+
+// A shard has at most nine acceptors, so it survives the loss of any four primaries.
+TEST_F(LargeAuto, EveryShardTurnsOnAndFourPrimariesAreReplaced) {
+  ASSERT_TRUE(await_in_sync(sim_));
+  report("all shards are synchronous after {:.0f} s\n", in_seconds(sim_.elapsed()));
+  sim_.run_for(2s);
+  const auto bytes_before = sim_.network().bytes_delivered();
+  sim_.run_for(8s);
+  report("gossip: {:.1f} KB per node and second\n",
+         static_cast<double>(sim_.network().bytes_delivered() - bytes_before) / 8 / nodes_ / 1000);
+
+  constexpr std::uint32_t kFailing = 4;
+  const auto fell_at = sim_.elapsed();
+  for (std::uint32_t shard = 0; shard < kFailing; ++shard) sim_.host(HostId{shard}).kill();
+  EXPECT_TRUE(sim_.run_until([&] { return count_heirs(sim_, *cluster_, kFailing).serving == kFailing; }, 5s));
+  report("four primaries are replaced after {:.1f} s\n", in_seconds(sim_.elapsed() - fell_at));
+  EXPECT_EQ(sim_.journal().tally().count(EventKind::kPossibleLoss), 0U);
 }
 
 }  // namespace

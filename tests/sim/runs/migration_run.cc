@@ -180,14 +180,12 @@ void check_settled(Sim& sim, Clients& clients, bool is_synchronous) {
   if (!sim.violation() && sim.await_data(60s)) count_jobs(sim);
 }
 
-}  // namespace
-
-SeedRun run_migration_seed(Seed seed, bool fails_test, ClusterQuorum quorum) {
+SeedRun run_migrations(Seed seed, bool fails_test, SyncMode mode, ClusterQuorum quorum) {
   Random random((seed.value * 2) + 1);
   ClusterShape shape{.primaries = kMigrationShards,
                      .replicas_each = random.one_in(4) ? 2U : 1U,
                      .node_timeout = random.one_in(2) ? 2s : 1s,
-                     .sync_replication = yes_or_no(seed.value % 2 == 0)};
+                     .sync_replication = mode};
   if (quorum == ClusterQuorum::kNodes) use_node_quorum(shape, random, 2);
   shape.replication = draw_replication_settings(random);
   Sim sim(seed, Witness::Depth::kLight);
@@ -223,6 +221,16 @@ SeedRun run_migration_seed(Seed seed, bool fails_test, ClusterQuorum quorum) {
               sim.journal().fingerprint()};
   if (!fails_test) static_cast<void>(sim.take_violation());
   return run;
+}
+
+}  // namespace
+
+SeedRun run_migration_seed(Seed seed, bool fails_test, ClusterQuorum quorum) {
+  return run_migrations(seed, fails_test, yes_or_no(seed.value % 2 == 0), quorum);
+}
+
+SeedRun run_automatic_migration_seed(Seed seed) {
+  return run_migrations(seed, true, SyncMode::kAuto, ClusterQuorum::kPrimaries);
 }
 
 }  // namespace skein::sim

@@ -8,5 +8,7 @@ namespace skein::sim {
 
 [[nodiscard]] SeedRun run_migration_seed(Seed seed, bool fails_test = true,
                                          ClusterQuorum quorum = ClusterQuorum::kPrimaries);
+// The same with `sync-replication auto`.
+[[nodiscard]] SeedRun run_automatic_migration_seed(Seed seed);
 
 }  // namespace skein::sim

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "rules/write_rules.h"
+#include "runs/auto_run.h"
 #include "runs/clients.h"
 #include "runs/group_stage.h"
 #include "runs/seed_settings.h"
@@ -155,17 +156,40 @@ Nodes find_affected(const Sim& sim, const Nodes& victims, Fault fault) {
   return select_nodes(sim, [&](const Host* node) { return !contains(victims, node); });
 }
 
-void run_asynchronous_episode(Sim& sim, Random& random) {
+// Returns whether an asynchronous cluster serves all its slots while this fault lasts.
+bool is_survivable(const Sim& sim, const Nodes& victims, Fault fault) {
+  const auto has_successor = [&](const Host* victim) {
+    return !is_primary(victim) || std::ranges::any_of(sim.hosts(), [&](const auto& node) {
+      return node->followed() == victim->node_id() && !contains(victims, node.get());
+    });
+  };
+  return fault <= Fault::kPartition && std::ranges::count_if(victims, is_primary) < 2 &&
+         std::ranges::all_of(victims, has_successor);
+}
+
+// Injects the fault. If `clients` is set and the fault is survivable, it may last until all shards serve.
+void inject_and_await_service(Sim& sim, Random& random, const Nodes& victims, Fault fault, Clients* clients) {
+  const bool lasts = clients != nullptr && is_survivable(sim, victims, fault) && random.one_in(2);
+  // This is the limit of AvailabilityRule.
+  const nanoseconds deadline = sim.elapsed() + (6 * victims.front()->settings().node_timeout) + 5s;
+  inject(sim, random, victims, fault, draw_duration(sim, random));
+  while (lasts && !sim.violation() && !clients->write_to_each_slot()) {
+    if (sim.elapsed() > deadline)
+      sim.journal().violation(fmt::format("a shard stays down during {}", name_of(fault)));
+  }
+  if (lasts) sim.journal().count(EventKind::kShardServed);
+}
+
+void check_asynchronous_fault(Sim& sim, Random& random, const Nodes& victims, Fault fault,
+                              Clients* clients = nullptr) {
   const WriteRules& writes = sim.data().writes();
-  const Fault fault = draw_fault(random);
-  const Nodes victims = draw_victims(sim, random, fault);
   const Nodes affected = find_affected(sim, victims, fault);
   const std::vector<KeyValue> lost_before = writes.lost_writes();
   WriteLedger::Set replicated = writes.ledger().empty_set();
   for (const auto& node : sim.hosts()) {
     if (!contains(affected, node.get())) writes.ledger().collect(node->data().data(), replicated);
   }
-  inject(sim, random, victims, fault, draw_duration(sim, random));
+  inject_and_await_service(sim, random, victims, fault, clients);
   sim.heal();
   if (!await_health(sim, 500ms)) return;
 
@@ -286,9 +310,146 @@ SeedRun run_asynchronous(Seed seed, bool fails_test) {
   Clients clients(sim, random.next(), busy_slots(cluster));
   clients.start(shape.primaries, 30ms, random.one_in(4) ? 4s : 200ms);
   clients.write_to_each_slot();
-  for (int episode = 0; episode < kEpisodes && await_health(sim, draw_between(random, 500ms, 3s)); ++episode)
-    run_asynchronous_episode(sim, random);
+  for (int episode = 0; episode < kEpisodes && await_health(sim, draw_between(random, 500ms, 3s));
+       ++episode) {
+    const Fault fault = draw_fault(random);
+    check_asynchronous_fault(sim, random, draw_victims(sim, random, fault), fault);
+  }
   check_final_data(sim, clients);
+  return summarize_run(sim, fails_test);
+}
+
+// A cluster with the default settings, in which each zone is a host. Without zones, each node has its own.
+struct DefaultStage {
+  DefaultStage(Seed seed, Random& random, SyncMode mode_of_primaries)
+      : sim(seed, Witness::Depth::kLight),
+        cluster(sim.cluster(draw_shape(random),
+                            [&](Host& node) {
+                              if (node.id().value < 3) set_sync_mode(node, mode_of_primaries);
+                              node.configure([](NodeSettings& settings) {
+                                if (!settings.availability_zone.empty())
+                                  settings.host_name = "host" + settings.availability_zone;
+                              });
+                            })),
+        clients(sim, random.next(), busy_slots(cluster)) {
+    sim.count_misses();
+    sim.data().writes().require_single_writer();
+    await_automatic_state(sim);
+    clients.start(cluster.shape().primaries, 30ms, random.one_in(4) ? 4s : 200ms);
+    clients.start_readers(1);
+    clients.write_to_each_slot();
+  }
+
+  static ClusterShape draw_shape(Random& random) {
+    constexpr auto kHostCounts = std::to_array<std::uint32_t>({3, 3, 3, 2, 1, 0});
+    ClusterShape shape{.replicas_each = random.one_in(3) ? 2U : 1U,
+                       .node_timeout = random.one_in(2) ? 1s : 2s,
+                       .zones = kHostCounts.at(random.below(kHostCounts.size())),
+                       .sync_replication = SyncMode::kAuto,
+                       .has_all_slots = random.one_in(8)};
+    if (random.one_in(8)) shape.node_timeout = random.one_in(4) ? 15s : 5s;
+    draw_settings(shape, random);
+    shape.validity_factor = 10;
+    shape.persistence = static_cast<Persistence>(random.below(4));
+    return shape;
+  }
+
+  // On one machine, only a process can fail.
+  [[nodiscard]] bool is_one_machine() const { return cluster.shape().zones == 1; }
+  Fault draw_possible_fault(Random& random) const {
+    Fault fault = draw_fault(random);
+    while (is_one_machine() &&
+           (fault == Fault::kPowerLoss || (fault > Fault::kFreeze && fault != Fault::kFailover)))
+      fault = draw_fault(random);
+    return fault;
+  }
+
+  Sim sim;
+  Cluster cluster;
+  Clients clients;
+};
+
+SeedRun run_default(Seed seed, bool fails_test) {
+  Random random((seed.value * 2) + 1);
+  DefaultStage stage(seed, random, SyncMode::kAuto);
+  Sim& sim = stage.sim;
+  for (int episode = 0; episode < kEpisodes && await_members(sim); ++episode) {
+    // A primary that has crashed and restarted fails back after a minute.
+    sim.run_for(episode > 0 && random.one_in(24) ? draw_between(random, 55s, 62s)
+                                                 : draw_between(random, 0s, 2s));
+    await_in_sync(sim);
+    const Fault fault = stage.draw_possible_fault(random);
+    Nodes victims = draw_victims(sim, random, fault);
+    if (stage.is_one_machine()) victims = {victims[random.below(victims.size())]};
+    inject_and_await_service(sim, random, victims, fault, &stage.clients);
+    sim.heal();
+  }
+  await_members(sim);
+  check_final_data(sim, stage.clients);
+  const Tally& tally = sim.journal().tally();
+  if (tally.count(EventKind::kLostWrite) > 0)
+    sim.journal().violation("one fault loses an acknowledged write");
+  if (tally.count(EventKind::kPossibleLoss) > 0) sim.journal().violation("one fault leads to rule A3 or A4");
+  if (tally.count(EventKind::kTurnedOff) > 0) sim.journal().violation("one fault turns a shard off");
+  return summarize_run(sim, fails_test);
+}
+
+// Turns the shard on if one of its nodes prevents that, and otherwise off.
+void switch_shard(Random& random, const Nodes& shard) {
+  const auto prevents = [](const Host* node) {
+    return node->is_writable() || node->settings().sync_replication == SyncMode::kNo;
+  };
+  if (std::ranges::any_of(shard, prevents)) {
+    for (Host* node : shard) {
+      node->note("gets the default settings");
+      node->set_writable(false);
+      set_sync_mode(*node, SyncMode::kAuto);
+    }
+    return;
+  }
+  Host& node = *shard[random.below(shard.size())];
+  node.note("turns its shard off");
+  !is_primary(&node) && random.one_in(2) ? node.set_writable(true) : set_sync_mode(node, SyncMode::kNo);
+}
+
+// Runs until nodes have learned a record of the shard, or have begun or finished a save, this many times.
+void run_steps(Sim& sim, const Host& primary, std::uint64_t steps) {
+  std::vector<std::pair<insync::RecordId, bool>> states(sim.hosts().size());
+  const auto count_changes = [&] {
+    return std::ranges::count_if(sim.hosts(), [&](const auto& node) {
+      const insync::Record* const record = node->node().sync.shard_record(primary.node_id());
+      const std::pair state(record == nullptr ? insync::RecordId{} : record->id, node->is_saving());
+      return std::exchange(states[node->id().value], state) != state;
+    });
+  };
+  count_changes();
+  std::uint64_t done = 0;
+  sim.run_until([&] { return (done += static_cast<std::uint64_t>(count_changes())) >= steps; }, 600ms, 200us);
+}
+
+SeedRun run_switching(Seed seed, bool fails_test) {
+  Random random((seed.value * 2) + 1);
+  // A shard's first record differs from the later ones, because no node knows the shard's ID yet.
+  DefaultStage stage(seed, random, random.one_in(3) ? SyncMode::kAuto : SyncMode::kNo);
+  Sim& sim = stage.sim;
+  for (int episode = 0; episode < kEpisodes && await_health(sim, 1s) && await_automatic_state(sim);
+       ++episode) {
+    Host& primary = sim.host(stage.cluster.primary(Shard{static_cast<std::uint32_t>(random.below(3))}));
+    const Nodes shard = select_nodes(sim, [&](const Host* node) {
+      return node == &primary || node->followed() == primary.node_id();
+    });
+    switch_shard(random, shard);
+    run_steps(sim, primary, random.below(random.one_in(2) ? 12 : 40));
+    const Fault fault = stage.draw_possible_fault(random);
+    Host* victim =
+        random.one_in(3) || fault == Fault::kFailover ? shard[random.below(shard.size())] : &primary;
+    if (random.one_in(8)) victim = sim.hosts()[random.below(sim.hosts().size())].get();
+    const bool hits_host = fault != Fault::kFailover && !stage.is_one_machine() && random.one_in(3);
+    check_asynchronous_fault(sim, random, hits_host ? host_of(sim, *victim) : Nodes{victim}, fault,
+                             &stage.clients);
+  }
+  if (await_health(sim, 500ms)) await_automatic_state(sim);
+  check_final_data(sim, stage.clients);
   return summarize_run(sim, fails_test);
 }
 
@@ -301,6 +462,14 @@ SeedRun run_asynchronous_fault_seed(Seed seed, bool fails_test) {
 
 SeedRun run_production_fault_seed(Seed seed, bool fails_test) {
   return one_fault::run_production(seed, fails_test, one_fault::inject_single_faults, false);
+}
+
+SeedRun run_default_fault_seed(Seed seed, bool fails_test) {
+  return one_fault::run_default(seed, fails_test);
+}
+
+SeedRun run_switching_fault_seed(Seed seed, bool fails_test) {
+  return one_fault::run_switching(seed, fails_test);
 }
 
 SeedRun run_faulty_host_seed(Seed seed, bool fails_test) {

@@ -20,4 +20,13 @@ namespace skein::sim {
 // Only the cluster, which has two copies, may lose writes, and only in the two-copy window.
 [[nodiscard]] SeedRun run_faulty_host_seed(Seed seed, bool fails_test = true);
 
+// The faults of promise 2 with the default settings, on one, two or three hosts, or with a host for each
+// node. No write may be lost, no shard may turn off or use rule A3 or A4, and the shards must serve again
+// while a minority is still absent.
+[[nodiscard]] SeedRun run_default_fault_seed(Seed seed, bool fails_test = true);
+
+// Each fault follows a step of a shard that is turning on or off. The shard must keep promise 2, and serve
+// again while the faulty node is absent.
+[[nodiscard]] SeedRun run_switching_fault_seed(Seed seed, bool fails_test = true);
+
 }  // namespace skein::sim

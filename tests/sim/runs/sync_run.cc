@@ -10,12 +10,7 @@
 
 namespace skein::sim {
 
-namespace {
-
 using namespace std::chrono_literals;
-
-// Faults are dense and overlap, because the protocol's own steps take only milliseconds.
-constexpr nanoseconds kSyncFaultSpan = 9s;
 
 std::vector<FaultKind> draw_sync_faults(Random& random, const ClusterShape& shape) {
   using enum FaultKind;
@@ -65,6 +60,8 @@ ClusterShape draw_sync_shape(Random& random) {
   if (random.one_in(24)) shape.zones = 3;
   return shape;
 }
+
+namespace {
 
 void set_sync_replication(Host& host, bool is_on) {
   host.configure([is_on](NodeSettings& settings) { settings.sync_replication = yes_or_no(is_on); });

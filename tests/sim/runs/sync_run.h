@@ -5,6 +5,12 @@
 
 namespace skein::sim {
 
+// Faults are dense and overlap, because the protocol's own steps take only milliseconds.
+inline constexpr nanoseconds kSyncFaultSpan = seconds{9};
+
+[[nodiscard]] ClusterShape draw_sync_shape(Random& random);
+[[nodiscard]] std::vector<FaultKind> draw_sync_faults(Random& random, const ClusterShape& shape);
+
 // Waits until every node reports the state `on` and every replica is in sync, or reports a violation.
 bool await_in_sync(Sim& sim, nanoseconds limit = seconds{40});
 

@@ -7,7 +7,7 @@ namespace {
 using namespace std::chrono_literals;
 
 ClusterShape with_sync_replication(ClusterShape shape) {
-  shape.sync_replication = SyncMode::kYes;
+  if (!shape.is_synchronous()) shape.sync_replication = SyncMode::kYes;
   return shape;
 }
 
@@ -280,8 +280,10 @@ std::optional<std::string> SyncScenario::run(std::uint64_t seed) const {
   SyncStage stage(seed, shape);
   script(stage);
   stage.finish();
-  if (stage.sim.journal().tally().count(EventKind::kLostWrite) > 0)
-    stage.sim.journal().violation("a write is lost");
+  const Tally& tally = stage.sim.journal().tally();
+  const std::uint64_t allowed = tally.exemptions.contains(loss) ? tally.exemptions.at(loss) : 0;
+  if (tally.count(EventKind::kLostWrite) > allowed) stage.sim.journal().violation("a write is lost");
+  if (!loss.empty() && allowed == 0) stage.sim.journal().violation("the expected loss has not happened");
   return stage.sim.take_violation();
 }
 

@@ -38,6 +38,7 @@ struct SyncScenario {
   const char* name;
   ClusterShape shape;
   void (*script)(SyncStage& stage);
+  Exemption loss{};  // The run must lose writes for this reason, and for no other.
 
   // Returns the violation, if there is one.
   [[nodiscard]] std::optional<std::string> run(std::uint64_t seed) const;

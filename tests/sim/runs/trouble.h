@@ -28,6 +28,7 @@ class Trouble {
   // Cancels the faults and the steps of faults that are still to come, and waits for shutdowns to finish.
   void end();
   void allow_takeover(bool is_allowed) { allows_takeover_ = is_allowed; }
+  void allow_force() { allows_force_ = true; }
   // Leaves out FORCE, TAKEOVER and the faults that use BUMPEPOCH. Call it before plan().
   void forbid_overrides();
   [[nodiscard]] SlotMoves& moves() { return moves_; }

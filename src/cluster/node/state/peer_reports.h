@@ -52,6 +52,7 @@ class PeerReports final : public Part {
       std::string ip;
       bool is_near = false;
       int slow_answers = 0;
+      std::optional<MonoTime> voter_since{};  // When its first answer as a voter arrived.
     } distance;
   };
 

@@ -20,13 +20,16 @@ const PeerReports::Peer& SyncPolicy::peer(NodeIndex index) const {
   return std::as_const(uses_.reports).peer(topology_.node(index).id);
 }
 
-// The write lease credits a new voter with an answer that it has not given, so voters are not measured.
+// Primaries are measured too, because a failover may make one a replica while its network is congested.
 void SyncPolicy::on_answer(const Arrival& arrival) {
   if (!uses_.records.is_in_use() || !arrival.sender_is_settled) return;
   const Node& node = topology_.node(arrival.sender);
-  if (node.is_voter()) return;
   PeerReports::Peer& sender = uses_.reports.peer(node.id);
   if (sender.distance.ip != node.address.ip) sender.distance = {.ip = node.address.ip};
+  // The write lease credits a new voter with an answer that it has not given, so only later pings count.
+  std::optional<MonoTime>& voter_since = sender.distance.voter_since;
+  voter_since = node.is_voter() ? std::optional(voter_since.value_or(arrival.now.mono)) : std::nullopt;
+  if (voter_since >= lease_.answered(arrival.sender)) return;
   if (arrival.now.mono - lease_.answered(arrival.sender) <= kNearRoundTrip) {
     sender.distance.is_near = true;
   } else if (sender.automatic.is_streaming) {  // A replica that is loading answers late.
