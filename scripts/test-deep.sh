@@ -150,10 +150,11 @@ deep_trials() {
         exit $status'
 }
 
-# 300 kills, pauses, partitions and full disks for each synchronous layout, which must lose no acknowledged write,
-# and random faults and operator actions on all deployments.
+# 208 single faults with default settings, and 300 kills, pauses, partitions and full disks for each other synchronous
+# layout, which must lose no acknowledged write. Then random faults and operator actions on all deployments.
 deep_faults() {
   build release integration_programs
+  run_unskipped fault_runner/run.py one-fault
   run_unskipped fault_runner/run.py guarantee
   run_unskipped fault_runner/run.py sick
   run_unskipped fault_runner/run.py lossy

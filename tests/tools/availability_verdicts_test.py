@@ -192,6 +192,29 @@ class Losses(unittest.TestCase):
             self.assertEqual([verdicts.durable_until(each, cause, 100, 50) for each in Persistence], expected)
 
 
+class DefaultSettings(unittest.TestCase):
+    def test_one_fault_loses_nothing(self):
+        self.assertEqual(judge([absent(PRIMARY, -inf)], automatic=True, lost=[write(99.9)]), FAILS)
+
+    def test_a_second_fault_loses_only_the_writes_that_the_primary_acknowledged_alone(self):
+        fault = dataclasses.replace(absent(PRIMARY), alone_since=95)
+        self.assertEqual([judge([fault], automatic=True, lost=[write(at)]) for at in (96, 94)], [verdicts.SECOND_FAULT, FAILS])
+
+    def test_a_restarted_primary_gives_up_an_absent_member_only_after_its_wait(self):
+        faults = restarted(PRIMARY, 80), absent(REPLICA)
+        for automatic, ended, expected in (True, 127, verdicts.COPY_ABSENT), (True, 120, FAILS), (False, 127, FAILS):
+            self.assertEqual(judge(faults, automatic=automatic, ended=ended, lost=[write(90)], writes=[write(ended - 1)]), expected)
+
+    def test_the_wait_for_an_absent_member_must_end(self):
+        faults = restarted(PRIMARY, 98), absent(REPLICA)
+        self.assertEqual(judge(faults, automatic=True, ended=127, seconds_down=22), verdicts.UNPROVEN_FILES)
+        self.assertEqual(judge(faults, automatic=True, ended=145, seconds_down=40, serves=False), FAILS)
+
+    def test_an_outdated_replica_that_kept_running_must_take_over(self):
+        faults = Downtime(REPLICA, Cause.UNREACHABLE, 90, 95), absent(PRIMARY)
+        self.assertEqual(judge(faults, automatic=True, writes=[write(93)], members=[PRIMARY], serves=False, seconds_down=40), FAILS)
+
+
 class Limits(unittest.TestCase):
     def test_a_limit_grows_with_the_run(self):
         self.assertEqual([verdicts.allowed_uses(verdicts.Reason("", 5), events) for events in (6, 120)], [3, 6])

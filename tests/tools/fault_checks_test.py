@@ -9,9 +9,9 @@ from unittest.mock import MagicMock
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
 
-from fault_runner.checks import check_last_copies, check_outages_reported  # noqa: E402
+from fault_runner.checks import check_exits, check_last_copies, check_outages_reported  # noqa: E402
 from fault_runner.dataset import Loss  # noqa: E402
-from fault_runner.nodes import Finding  # noqa: E402
+from fault_runner.nodes import Finding, Node  # noqa: E402
 from fault_runner.verdicts import REPLACED, RESYNCED, Cause, Downtime, Observation, Persistence, Write, explain_loss, longest_outage  # noqa: E402
 
 
@@ -43,6 +43,19 @@ class Checks(unittest.TestCase):
             seen = Observation(False, Persistence.CACHE, 0, 1, [Downtime(0, Cause.SHUTDOWN, 100, 101, keeps_until), Downtime(1, Cause.SHUTDOWN, 100, 101)],
                                [Write(0, 105, 105), Write(1, 110, 110)], uses_sentinel=True)
             self.assertEqual(explain_loss(seen, seen.writes[0]), reason)
+
+    def test_a_shard_may_give_up_a_member_only_after_a_second_fault(self):
+        for alone_since, violations in (95, 0), (math.inf, 1):
+            seen = Observation(True, Persistence.EVERYSEC, 0, 1, [Downtime(0, Cause.CRASH, 100, alone_since=alone_since)], [], automatic=True, used_exit=True)
+            trial = MagicMock()
+            trial.observer.stages = [MagicMock(shards=[seen])]
+            self.assertEqual(len(list(check_exits(trial))), violations)
+
+    def test_a_node_is_alone_only_while_it_is_a_primary_without_replicas_in_sync(self):
+        line = "Synchronous replication: the primary is 1a2b (10.0.0.1:{}), and the replicas in sync are: {}"
+        records = [(10, line.format(7000, "3c4d (10.0.0.2:7003)")), (20, line.format(7000, "none")), (30, line.format(7003, "none"))]
+        node = MagicMock(port=7000, decisions=lambda _: records)
+        self.assertEqual([Node.alone_since(node, moment) for moment in (5, 15, 25, 35)], [math.inf, math.inf, 20, math.inf])
 
     def test_an_outage_counts_even_if_it_has_not_ended(self):
         self.assertEqual([longest_outage(times, 10, 20) for times in ([1, 11, 12], [17, 19], [])], [8, 7, 10])

@@ -2,7 +2,7 @@
 
 from functools import partial
 
-from .requirements import AOF, BUS, CLUSTER, FILES, HAS_PREVIOUS, MIXED, ONE_KEYSPACE, SHARED_SETTINGS, SKEIN, SYNC_CLUSTER, UPGRADES
+from .requirements import AOF, BUS, CAN_SET_MODE, CLUSTER, FILES, HAS_PREVIOUS, MIXED, ONE_KEYSPACE, SHARED_SETTINGS, SKEIN, SYNC_CLUSTER, UPGRADES
 from .steps import advice, membership, migrations, restarts, restores, settings
 from .trial import Step
 
@@ -36,7 +36,7 @@ ACTIONS = {
     "toggle-shared-settings": Step(settings.toggle_shared_settings, [SHARED_SETTINGS, SKEIN]),
     "toggle-persistence": Step(settings.toggle_persistence),
     "abandon-aof": Step(settings.abandon_aof, [AOF, SKEIN]),
-    "toggle-sync": Step(settings.toggle_sync, [CLUSTER, SKEIN]),
+    "toggle-sync": Step(settings.toggle_sync, [CLUSTER, SKEIN, CAN_SET_MODE]),
     "toggle-quorum": Step(settings.toggle_quorum, [SYNC_CLUSTER]),
     "toggle-feature": Step(settings.toggle_feature, [SKEIN]),
     "toggle-startup-feature": Step(settings.toggle_startup_feature, [BUS, SKEIN]),  # Sentinel's CONFIG REWRITE would undo the change.

@@ -4,6 +4,7 @@ Two checks are elsewhere: a step fails if the deployment does not recover, and r
 """
 
 import collections
+import math
 import shutil
 import time
 from collections.abc import Callable, Iterator
@@ -17,7 +18,7 @@ from .nodes import Finding, Kind, Node
 from .order import Status
 from .topology import log
 from .trial import Trial
-from .verdicts import NEEDS_KEPT_COPY, Persistence, explain_loss, is_guaranteed, may_discard_data
+from .verdicts import NEEDS_KEPT_COPY, SECOND_FAULT, Persistence, explain_loss, is_guaranteed, may_discard_data
 
 
 def has_guarantee(trial: Trial, tag: str) -> bool:
@@ -26,13 +27,24 @@ def has_guarantee(trial: Trial, tag: str) -> bool:
 
 
 def check_losses(trial: Trial) -> Iterator[str]:
-    """No write is lost, and no deleted key returns, without a documented cause. The steps of a soak give no such cause."""
-    trial.counts["lost"] = len(trial.observer.losses)
-    unexplained = [(seen, loss) for seen, loss in trial.observer.losses if trial.soak or not explain_loss(seen, loss.write)]
+    """No write is lost, and no deleted key returns, without a documented cause. In a soak, the only such cause is a second fault."""
+    trial.counts.update({"lost": len(trial.observer.losses), "steps with a loss": int(bool(trial.observer.losses))})
+    reasons = [explain_loss(seen, loss.write) for seen, loss in trial.observer.losses]
+    unexplained = [each for each, reason in zip(trial.observer.losses, reasons) if not reason or trial.soak and reason != SECOND_FAULT]
     for is_deletion, text in (False, "acknowledged writes are lost"), (True, "deleted keys have returned"):
         if found := [(seen, loss) for seen, loss in unexplained if loss.write.is_deletion == is_deletion]:
             log(f"Unexplained: from {found[0][1]} to {found[-1][1]}, after {found[0][0].downtimes}")
             yield f"{len(found)} {text}, for example in {found[0][1].key}"
+
+
+def check_exits(trial: Trial) -> Iterator[str]:
+    """A shard with `sync-replication auto` gives up a member of its in-sync set only after a second fault."""
+    observations = [seen for stage in trial.observer.stages for seen in stage.shards]
+    trial.counts["second faults"] = int(any(seen.unprotected_since < math.inf for seen in observations))
+    trial.counts["exits"] = int(any(seen.used_exit for seen in observations))
+    for seen in observations:
+        if seen.used_exit and not seen.may_use_exit():
+            yield f"the shard of node{seen.primary} gave up a member of its in-sync set after only {seen.downtimes}"
 
 
 def check_last_copies(trial: Trial) -> Iterator[str]:
@@ -164,6 +176,7 @@ def check_no_false_warnings(trial: Trial) -> Iterator[str]:
 # Each check yields a description of each violation. They run in this order.
 CHECKS: dict[str, Callable[[Trial], Iterator[str]]] = {
     "losses": check_losses,
+    "exits": check_exits,
     "last copies": check_last_copies,
     "histories": check_histories,
     "serializability": check_order,

@@ -57,21 +57,24 @@ def production(kind: str) -> Options:
     return {name: value for name, value in safety_settings(kind).items() if name not in ("appendonly", "cluster-node-timeout")}
 
 
+ASYNC: Options = {"sync-replication": "no"}
 SYNC: Options = {"sync-replication": "yes"}
 NODES_VOTE: Options = {**SYNC, "cluster-quorum": "nodes"}
 SECRET = "0123456789abcdef" * 4
 SHARED: Options = {"cluster-settings": "yes", "cluster-secret": SECRET}
 MIXED = (Program.PREVIOUS, Program.SKEIN)
 REDIS = (Program.REDIS,)
-# What production adds to its file, the modules, and the default save points, which a persistence would otherwise remove.
 PASSWORD = "password-of-the-fault-runner"
-SOAK: Options = {"requirepass": PASSWORD, "masterauth": PASSWORD, "cluster-secret": SECRET, "maxmemory": "2gb",
-                 "builtin-modules": "json bloom", "save": "3600 1 300 100 60 10000"}
+# The modules for the bulk data, and the default save points, which a persistence would otherwise remove.
+BULK: Options = {"builtin-modules": "json bloom", "save": "3600 1 300 100 60 10000"}
+# What production adds to its file.
+SOAK: Options = {"requirepass": PASSWORD, "masterauth": PASSWORD, "cluster-secret": SECRET, "maxmemory": "2gb", **BULK}
 
 DEPLOYMENTS = {
     "cluster": Deployment(Shape.CLUSTER),
-    "cluster-six-hosts": Deployment(Shape.CLUSTER, SHARED, hosts=6),
-    "cluster-five-shards": Deployment(Shape.CLUSTER, shards=5, hosts=5),
+    "async": Deployment(Shape.CLUSTER, ASYNC),
+    "async-six-hosts": Deployment(Shape.CLUSTER, {**ASYNC, **SHARED}, hosts=6),
+    "async-five-shards": Deployment(Shape.CLUSTER, ASYNC, shards=5, hosts=5),
     "sync": Deployment(Shape.CLUSTER, SYNC),
     "sync-six-hosts": Deployment(Shape.CLUSTER, SYNC, hosts=6),
     "sync-nodes": Deployment(Shape.CLUSTER, {**NODES_VOTE, **SHARED}),
@@ -86,6 +89,7 @@ DEPLOYMENTS = {
     "mixed-group": Deployment(Shape.GROUP, SHARED, shards=1, copies=3, programs=MIXED),
     "mixed-witness": Deployment(Shape.GROUP, SHARED, shards=1, witnesses=1, programs=MIXED),
     "mixed-sentinel": Deployment(Shape.SENTINEL, shards=1, copies=3, programs=MIXED),
+    "soak-default": Deployment(Shape.CLUSTER, BULK, upgrades_from=Program.PREVIOUS, keys_per_slot=16),
     "soak-cluster": Deployment(Shape.CLUSTER, {**production("cluster"), **SOAK}, upgrades_from=Program.PREVIOUS,
                                production_file="production-cluster.conf", keys_per_slot=64),
     "soak-group": Deployment(Shape.GROUP, {**production("group"), **SOAK}, shards=1, copies=3, upgrades_from=Program.PREVIOUS,

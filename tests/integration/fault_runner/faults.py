@@ -6,7 +6,7 @@ from .requirements import AOF, BUS, CLUSTER, FILES, NO_FILES, SICK_HOST_RULE, SK
 from .steps import failovers, hosts, migrations, network, nodes, overload, restarts, shards, sickness
 from .trial import Step
 
-# With an AOF, a synchronous shard must lose nothing in any of these.
+# With an AOF, a group or a shard with `sync-replication yes` must lose nothing in any of these.
 SURVIVABLE_FAULTS = {
     "kill": Step(nodes.kill),
     "kill-stale-data": Step(nodes.kill_restoring_old_files, [FILES]),
@@ -88,7 +88,18 @@ FAILOVERS = {
 INTERRUPTED_RESHARDS = {f"reshard-{fault}": Step(partial(migrations.interrupt_reshard, fault), [CLUSTER], moves_slots=True, spreads_primaries=True)
                         for fault in ("kill", "freeze", "failover")}
 
+# A shard with default settings must lose nothing in any of these steps. Two of them are in actions.py.
+SINGLE_FAULTS = ("crash", "kill", "kill-until-replaced", "crash-no-data", "kill-no-data", "kill-stale-data", "host-crash", "host-power-cut", "host-lost",
+                 "blank-disk", "freeze", "host-freeze", "partition-two-way", "partition-inbound", "partition-outbound", "partition-in-shard",
+                 "partition-until-replaced", "partition-then-kill", "reject-tcp-reset", "replication-dropped", "replication-closed", "full-disk",
+                 "restart", "reboot", "failover", "forced-failover")
+
 FAULTS = SURVIVABLE_FAULTS | ORDINARY_FAILURES | FAILOVERS | INTERRUPTED_RESHARDS | SICK_HOSTS | OVERLOADS | {
+    "host-crash": Step(hosts.crash),
+    "host-freeze": Step(hosts.freeze),
+    "host-power-cut": Step(hosts.cut_power, cuts_power=True),
+    "replication-dropped": Step(network.drop_replication),
+    "replication-closed": Step(network.close_replication),
     "packet-loss-then-host-lost": Step(sickness.lose_packets_then_host, [SKEIN, SICK_HOST_RULE], cuts_power=True, spreads_primaries=True),
     "kill-all": Step(restarts.kill_and_start_all),
     "migrate-interrupted": Step(migrations.interrupt_migration, [CLUSTER, SKEIN], moves_slots=True, spreads_primaries=True),

@@ -134,7 +134,7 @@ class Injector:
         """An asynchronous replica that cannot write its files exits by design, and may do so until it has retried the write."""
         topology, started = self._topology, time.monotonic()
         for node in nodes:
-            node.must_run = topology.is_synchronous
+            node.must_run = topology.is_synchronous(node.shard)
         yield
         for node in nodes:
             topology.wait(lambda: not node.running() or node.info("persistence")["aof_last_write_status"] == "ok", f"{node} to write its AOF again",

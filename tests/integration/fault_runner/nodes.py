@@ -1,11 +1,14 @@
 """One server process with its host, disk and configuration file."""
 
 import contextlib
+import datetime
 import enum
 import json
+import math
 import pathlib
 import re
 import shutil
+import time
 from collections.abc import Mapping
 from typing import NamedTuple
 
@@ -90,6 +93,17 @@ class Node(Server):
 
     def is_primary(self) -> bool:
         return b"\r\nmaster\r\n" in self.request("ROLE")
+
+    def decisions(self, *names: str) -> list[tuple[float, str]]:
+        """Returns the log lines that end with one of these decision names, each with its time on the monotonic clock."""
+        lines = re.findall(rf"(?m)^\d+:\w (\d+ \w+ \d+ [\d:.]+) . (.*) \[(?:{'|'.join(names)})\]$", self.log())
+        offset = time.time() - time.monotonic()
+        return [(datetime.datetime.strptime(logged, "%d %b %Y %H:%M:%S.%f").timestamp() - offset, text) for logged, text in lines]
+
+    def alone_since(self, moment: float) -> float:
+        """If the node's log says that it had no replica in sync at `moment`, returns since when. Otherwise returns infinity."""
+        logged, text = max((each for each in self.decisions("kSyncRecord") if each[0] < moment), key=lambda each: each[0], default=(0, ""))
+        return logged if re.search(rf"is now off|the primary is [^,]*:{self.port}\b[^,]*, and the replicas in sync are: none", text) else math.inf
 
     def findings(self) -> list[Finding]:
         if self.kind is Kind.SENTINEL:  # Its report has no JSON form.

@@ -1,6 +1,7 @@
 """Divides a step into stages, and turns the faults and the clients' records of each stage into Observations."""
 
-import copy
+import dataclasses
+import math
 import time
 from collections.abc import Sequence
 
@@ -11,7 +12,7 @@ from .deployments import Shape
 from .injector import Injector
 from .nodes import Finding, Kind, Node
 from .topology import Topology, log
-from .verdicts import Cause, Observation, Stage, seconds_down
+from .verdicts import Cause, Downtime, Observation, Stage, seconds_down
 
 # DOCTOR reports an outage about five seconds after the failure has been detected.
 REPORT_SECONDS = 8
@@ -35,7 +36,9 @@ class Observer:
     def _note_in_sync(self) -> None:
         self._injector.downtimes.clear()
         self._in_sync_at = self._stage_start = time.monotonic()
-        self._was_synchronous = self._topology.is_synchronous
+        self._was_synchronous = [self._topology.is_synchronous(shard) for shard in self._topology.shards]
+        self._was_automatic = self._topology.sync_mode == "auto"
+        self._nodes = {node.number: node for node in self._topology.nodes}
         self._members = [[node.number for node in self._topology.members(shard)] for shard in self._topology.shards]
 
     def wait_for_writes(self, without: Sequence[Node] = ()) -> None:
@@ -106,19 +109,28 @@ class Observer:
         shards = []
         for shard, members in enumerate(self._members):
             writes = [write for write in self._dataset.home[shard].writes if write.acknowledged > self._in_sync_at]
+            synchronous = self._was_synchronous[shard] and topology.is_synchronous(shard)
+            automatic = synchronous and (self._was_automatic or topology.sync_mode == "auto")
             shards.append(Observation(
-                self._was_synchronous and topology.is_synchronous, topology.persistence, members[0], members[1],
-                [copy.copy(each) for each in self._injector.downtimes if each.node in members], writes,
+                synchronous, topology.persistence, members[0], members[1],
+                [self._describe(each, automatic) for each in self._injector.downtimes if each.node in members], writes,
                 seconds_down([write.acknowledged for write in writes], self._stage_start, now, self._injector.overheads),
+                automatic=automatic, node_timeout=topology.timeout, ended=now,
+                used_exit=automatic and any(logged > self._stage_start for number in members
+                                            for logged, _ in self._nodes[number].decisions("kSyncEnded", "kSyncRecoveryTimeout")),
                 more_replicas=members[2:], replicated_until=self._began, uses_sentinel=topology.deployment.shape is Shape.SENTINEL,
                 most_sentinels_stopped=2 * len(stopped_sentinels) > len(sentinels),
                 serves=serving[shard], owner=owners.get(shard), loading=loading, failback_was_due=self.failback_is_due,
-                members=self._find_in_sync_set(shard) if topology.is_synchronous and not serving[shard] else (),
+                members=self._find_in_sync_set(shard) if topology.is_synchronous(shard) and not serving[shard] else (),
                 absent_primaries=sum(owner in stopped for owner in owners.values())))
         self.stages.append(Stage(self._step[0], f"{self._step[1]}, {name}", shards))
         self._stage_start = now
         log(f"Stage '{name}': " + "; ".join(f"{'up' if seen.serves else 'DOWN'}, {seen.seconds_down:.1f} s down" for seen in shards))
         return shards
+
+    def _describe(self, downtime: Downtime, automatic: bool) -> Downtime:
+        """Returns a copy, because the injector still changes the original."""
+        return dataclasses.replace(downtime, alone_since=self._nodes[downtime.node].alone_since(downtime.start) if automatic else math.inf)
 
     def _find_owners(self) -> dict[int | None, int]:
         """Returns for each shard the owner with the highest epoch that a running node knows."""

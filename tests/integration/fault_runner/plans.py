@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from .actions import ACTIONS
 from .deployments import DEPLOYMENTS, Program
-from .faults import FAILOVERS, FAULTS, INTERRUPTED_RESHARDS, ORDINARY_FAILURES, OVERLOADS, SICK_HOSTS, SURVIVABLE_FAULTS
+from .faults import FAILOVERS, FAULTS, INTERRUPTED_RESHARDS, ORDINARY_FAILURES, OVERLOADS, SICK_HOSTS, SINGLE_FAULTS, SURVIVABLE_FAULTS
 from .verdicts import NODE_TIMEOUT, Persistence
 
 STEPS = FAULTS | ACTIONS
@@ -45,10 +45,11 @@ PLANS = {
                    [kind for kind in STEPS if kind != "upgrade-all" and kind not in OVERLOADS], 1700, rate=3, jobs=6),
     "soak": Plan(SOAKED, EVERYSEC, SOAK_STEPS, 1, node_timeout=NODE_TIMEOUT, rate=3, opening=SOAK_OPENING, minutes=90),
     "downgrade": Plan([name for name, each in DEPLOYMENTS.items() if Program.PREVIOUS in (each.upgrades_from, *each.programs)], EVERYSEC,
-                      ["downgrade-all"], 7, length=1, node_timeout=NODE_TIMEOUT, rate=5),
+                      ["downgrade-all"], 8, length=1, node_timeout=NODE_TIMEOUT, rate=5),
     "guarantee": Plan(["sync-six-hosts", "sync-nodes", "group", "group-witness"], EVERYSEC, list(SURVIVABLE_FAULTS), 1200,
                       length=50, node_timeout=1.5, rate=30),
-    "availability": Plan(["cluster", "sync", "sync-nodes", "three-groups"], [each for each in Persistence if each is not Persistence.CACHE],
+    "one-fault": Plan(["cluster"], [Persistence.SNAPSHOTS, Persistence.EVERYSEC], SINGLE_FAULTS, 208, length=13, rate=5, jobs=8, keep_going=True),
+    "availability": Plan(["cluster", "async", "sync", "sync-nodes", "three-groups"], [each for each in Persistence if each is not Persistence.CACHE],
                          list(ORDINARY_FAILURES), 120, length=3, node_timeout=NODE_TIMEOUT, jobs=12, reference="redis"),
     "sick": Plan(["group", "production-group", "group-witness", "sync-nodes", "sync-six-hosts", "redis-sentinel"],
                  [Persistence.EVERYSEC, Persistence.ALWAYS], list(SICK_HOSTS), 60 * len(SICK_HOSTS), length=len(SICK_HOSTS), rate=4, jobs=6),
@@ -59,8 +60,8 @@ PLANS = {
     "queues": Plan(["production-group", "redis-sentinel"], EVERYSEC, ["kill-until-replaced", "partition-until-replaced"], 40,
                    runs_job_queues=True),
     # CI runs the following plans.
-    "failover": Plan(["cluster"], [Persistence.CACHE], [*FAILOVERS, "restart"], 5),
-    "reshard": Plan(["cluster-five-shards"], [Persistence.CACHE], list(INTERRUPTED_RESHARDS), 5, node_timeout=3),
+    "failover": Plan(["cluster", "async"], [Persistence.CACHE], [*FAILOVERS, "restart"], 10, length=5),
+    "reshard": Plan(["async-five-shards"], [Persistence.CACHE], list(INTERRUPTED_RESHARDS), 5, node_timeout=3),
     "migration": Plan(["sync-six-hosts"], EVERYSEC, ["migrate-interrupted"], 6),
     "operator": Plan(["group"], [Persistence.ALWAYS], ["apply", "restore", "replace-node", "advice-after-crashes"], 4),
 }

@@ -3,12 +3,13 @@
 import collections
 from collections.abc import Mapping, Sequence
 
-from .faults import ONE_HOST_STAYS_DOWN, ONE_NODE_RETURNS
+from .faults import ONE_HOST_STAYS_DOWN, ONE_NODE_RETURNS, SINGLE_FAULTS
 from .plans import Plan
-from .verdicts import Persistence, Reason, allowed_uses, check_schedule
+from .verdicts import SECOND_FAULT, Persistence, Reason, allowed_uses, check_schedule
 from .worker import Result
 
-COLUMNS = ("steps", "seconds", "failovers", "outages", "ms down", "over the limit", "acknowledged alone", "acknowledged", "reads", "transactions", "lost", "reads undone")
+COLUMNS = ("steps", "seconds", "failovers", "outages", "ms down", "over the limit", "acknowledged alone", "acknowledged", "reads", "transactions",
+           "second faults", "exits", "steps with a loss", "lost", "reads undone")
 
 
 def print_table(title: str, columns: Sequence[str], rows: Mapping[str, Mapping[str, float]]) -> None:
@@ -71,6 +72,11 @@ class Report:
         if self._plan.reference:
             print_table("Failure", [f"{measure}: {name}" for measure in ("Seconds down", "Writes lost") for name in by_deployment], self._comparison)
             print("\nThese steps needed a documented reason:")
+        else:
+            # A busy machine can remove a replica from the in-sync set just before a fault. A server that often does so is faulty.
+            for result in self._results:
+                self._uses.update((result.schedule.deployment, SECOND_FAULT) for (kind, _), counts in zip(result.schedule.steps, result.counts)
+                                  if kind in SINGLE_FAULTS and counts["second faults"])
         for (name, reason), uses in sorted(self._uses.items()):
             limit = allowed_uses(reason, by_deployment[name]["steps"])
             self.has_failed |= uses > limit

@@ -7,14 +7,16 @@ from .verdicts import Persistence
 CLUSTER: Requirement = lambda deployment, _: deployment.shape is Shape.CLUSTER
 BUS: Requirement = lambda deployment, _: deployment.shape is not Shape.SENTINEL
 ONE_KEYSPACE: Requirement = lambda deployment, _: deployment.shape is Shape.CLUSTER or deployment.shards == 1
-SYNC_CLUSTER: Requirement = lambda deployment, _: "sync-replication" in deployment.options
+SYNC_CLUSTER: Requirement = lambda deployment, _: deployment.options.get("sync-replication") == "yes"
 SHARED_SETTINGS: Requirement = lambda deployment, _: "cluster-settings" in deployment.options
 
 SKEIN: Requirement = lambda deployment, _: not deployment.is_reference
 MIXED: Requirement = lambda deployment, _: Program.PREVIOUS in deployment.programs
 UPGRADES: Requirement = lambda deployment, _: deployment.upgrades_from is not None
 HAS_PREVIOUS: Requirement = lambda deployment, files: MIXED(deployment, files) or UPGRADES(deployment, files)
-# Only synchronous shards promise to serve despite a sick host. A reference is only measured.
+# The previous release does not know the value `auto`, so a step could not restore it.
+CAN_SET_MODE: Requirement = lambda deployment, files: "sync-replication" in deployment.options or not HAS_PREVIOUS(deployment, files)
+# Only groups and `sync-replication yes` promise to serve despite a sick host. A reference is only measured.
 SICK_HOST_RULE: Requirement = lambda deployment, files: deployment.is_reference or deployment.shape is Shape.GROUP or SYNC_CLUSTER(deployment, files)
 
 AOF: Requirement = lambda _, persistence: PERSISTENCE_OPTIONS[persistence]["appendonly"] == "yes"

@@ -76,7 +76,7 @@ def main() -> int:
     parser.add_argument("--jobs", type=int, help="how many deployments run at once")
     parser.add_argument("--rate", type=float, help="the requests per second of each client of the affected shard")
     parser.add_argument("--node-timeout", type=float, metavar="SECONDS")
-    parser.add_argument("--keep-going", action="store_true", help="continue a schedule after a failed check")
+    parser.add_argument("--keep-going", action="store_true", default=None, help="continue a schedule after a failed check")
     parser.add_argument("--keep-logs", action="store_true", help="also keep the logs of schedules that pass")
     args = parser.parse_args()
     plan = PLANS[args.plan]._replace(**{name: value for name, value in vars(args).items() if name in Plan._fields and value is not None})

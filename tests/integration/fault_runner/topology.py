@@ -17,7 +17,7 @@ from testbed.shards import healthy_roles
 from testbed.slots import tag_of_slot
 from testbed.waiting import patience
 
-from .deployments import PERSISTENCE_OPTIONS, Deployment, Shape
+from .deployments import PERSISTENCE_OPTIONS, Deployment, Program, Shape
 from .hosts import DISK_SIZE, LARGE_DISK_SIZE, Disk, Host, create_hosts, mount_tmpfs
 from .nodes import Kind, Node, Options
 from .verdicts import Persistence
@@ -108,8 +108,14 @@ class Topology(abc.ABC):
         return self.deployment.shape is Shape.CLUSTER
 
     @property
-    def is_synchronous(self) -> bool:
-        return self.deployment.shape is Shape.GROUP or self.options.get("sync-replication") == "yes"
+    def sync_mode(self) -> str:
+        """Returns the value of sync-replication that applies to the nodes of this release."""
+        default = {Shape.CLUSTER: "auto", Shape.GROUP: "yes", Shape.SENTINEL: "no"}[self.deployment.shape]
+        return str(self.options.get("sync-replication", default))
+
+    def is_synchronous(self, shard: int | None) -> bool:
+        """With `auto`, a shard is synchronous once all its nodes run this release."""
+        return self.sync_mode == "yes" or self.sync_mode == "auto" and all(node.binary == Program.SKEIN.path for node in self.members(shard))
 
     @property
     def all_nodes_vote(self) -> bool:
@@ -119,7 +125,7 @@ class Topology(abc.ABC):
     def data_nodes(self) -> list[Node]:
         return [node for node in self.nodes if node.kind is Kind.DATA]
 
-    def members(self, shard: int) -> list[Node]:
+    def members(self, shard: int | None) -> list[Node]:
         """Returns the shard's data nodes, with the primary first."""
         return sorted((node for node in self.data_nodes if node.shard == shard), key=lambda node: node not in self.primaries)
 
@@ -203,7 +209,7 @@ class Topology(abc.ABC):
 
     def healthy_primary(self, shard: int) -> Node | None:
         members = self.members(shard)
-        roles = len(members) > 1 and healthy_roles(members, self.is_synchronous)
+        roles = len(members) > 1 and healthy_roles(members, self.is_synchronous(shard))
         return self.node_at(roles.primary.address) if roles else None
 
     def wait_healthy(self) -> None:

@@ -86,7 +86,7 @@ class Trial:
             appends.begin_step(number, 1)
         self.dataset.moving.begin_step(number, KEYS_PER_MOVING_SLOT * step.moves_slots)
         self.transactions = {tag: ShardHistory(f"{tag}{number}:", counts_keys=not (step.moves_slots or step.adds_keys or self.soak))
-                             for tag in map(topology.home_tag, topology.shards) if topology.is_synchronous}
+                             for tag in map(topology.home_tag, filter(topology.is_synchronous, topology.shards))}
         self._start_clients()
         self.save_snapshots(rng)
         if self.soak:
@@ -160,7 +160,7 @@ class Trial:
         """Adds clients of the slots that a step is about to move among these nodes."""
         moving = self.dataset.moving
         self.workload.add(*(Client(node, moving.write_one, self._interval / 2) for node in nodes))
-        if checks_order and self.topology.is_synchronous:
+        if checks_order and all(map(self.topology.is_synchronous, self.topology.shards)):
             history = self.transactions[moving.tags[0]] = ShardHistory(f"{moving.current[0].key}:", counts_keys=False)
             self.workload.add(*history.clients(nodes, self._interval, is_affected=True))
 

@@ -1,7 +1,7 @@
 """Decides whether the guide allows an outage or a lost write. Does no I/O.
 
 A reason must follow from the faults that the run injected and from what its clients saw. The server is asked only for
-roles and whether it is loading, never for its own explanation. Times are in seconds.
+roles, for its in-sync set and whether it is loading, never for its own explanation. Times are in seconds.
 Outages are compared with Redis only for shards of two nodes that use NODE_TIMEOUT.
 """
 
@@ -22,6 +22,7 @@ BUSY_MACHINE = 2.0
 SHORTEST_OUTAGE = 0.5
 REPLICATION_LAG = 1.0
 EVERYSEC_LAG = 2.0
+LOG_DELAY = 0.1  # A server can act on a shard record this long before it logs it.
 SENTINEL_COMPARISON = 3.0  # How long the Sentinels may need to compare a restarted primary with its replicas.
 
 
@@ -63,6 +64,7 @@ COPY_ABSENT = Reason("Only an absent node kept the write", 8)
 NOT_REPLICATED = Reason("The replica had not received the write", 8)
 REPLACED = Reason("The Sentinels had replaced the primary", 8)
 RESYNCED = Reason("The Sentinels did not replace a restarted primary, so its replicas resynced from it", 8)
+SECOND_FAULT = Reason("The primary failed while it had no replica in sync", 8)
 # With these reasons, docs/reference/kept-copies.md promises a copy.
 NEEDS_KEPT_COPY = (COPY_ABSENT, RESYNCED)
 
@@ -84,6 +86,7 @@ class Downtime:
     end: float = math.inf
     keeps_until: float = math.inf  # The node must keep the writes that it had and that were acknowledged until then.
     has_dump: bool = False
+    alone_since: float = math.inf  # In an automatic shard: since when the node had had no replica in sync at the start.
 
 
 @dataclasses.dataclass
@@ -99,6 +102,10 @@ class Observation:
     writes: list[Write]
     seconds_down: float = 0
     lost: list[Write] = dataclasses.field(default_factory=list)
+    automatic: bool = False  # It is synchronous because of `sync-replication auto`, which promises to survive one fault.
+    used_exit: bool = False  # A node of an automatic shard has logged that it gives up a member of the in-sync set.
+    node_timeout: float = NODE_TIMEOUT
+    ended: float = math.inf
     more_replicas: Sequence[int] = ()
     replicated_until: float = -math.inf  # All nodes were seen to have the writes up to this time.
     uses_sentinel: bool = False
@@ -114,6 +121,21 @@ class Observation:
     @property
     def nodes(self) -> list[int]:
         return [self.primary, self.replica, *self.more_replicas]
+
+    @property
+    def unprotected_since(self) -> float:
+        """Returns when a primary lost its last in-sync replica, if a fault then struck that primary."""
+        return min((each.alone_since for each in self.downtimes), default=math.inf)
+
+    def has_waited_for(self, node: int) -> bool:
+        """Returns whether another node of an automatic shard has restarted, and then missed this one for 2 T + 10 s."""
+        return self.automatic and any(
+            min(away.end, self.ended) - max(away.start, restart.end) > 2 * self.node_timeout + 10
+            for away in self.downtimes_of(node) for restart in self.downtimes if restart.node != node and restart.cause != Cause.UNREACHABLE)
+
+    def may_use_exit(self) -> bool:
+        """Returns whether an automatic shard has had one of the two double faults after which it gives up a member."""
+        return self.unprotected_since < math.inf or any(map(self.has_waited_for, self.nodes))
 
     def partner(self, node: int) -> int:
         return self.replica if node == self.primary else self.primary
@@ -204,19 +226,24 @@ def explain_outage(seen: Observation, redis: Observation) -> Reason | None:
                 return LAST_COPY
             if seen.synchronous and restarted and seen.keeps_until(node) == math.inf and excess <= BUSY_MACHINE:
                 return REPEATED_WAIT
-            return NO_DATA if seen.keeps_until(node) == -math.inf and excess <= NO_DATA_WAIT else None
-        is_left_out = list(seen.members) == [other] if seen.synchronous else restarted and seen.owner == other
+            if excess > NO_DATA_WAIT:
+                return None
+            if seen.keeps_until(node) == -math.inf:
+                return NO_DATA
+            return UNPROVEN_FILES if seen.has_waited_for(other) and seen.keeps_until(node) < math.inf else None
+        is_strict = seen.synchronous and not seen.automatic
+        is_left_out = list(seen.members) == [other] if is_strict else restarted and seen.owner == other
         if is_left_out and (seen.could_hand_over(node) or seen.wrote_alone(other)):
             return OUTDATED_REPLICA
-        if seen.synchronous and seen.keeps_until(node) < math.inf and not seen.wrote_alone(node):
+        if is_strict and seen.keeps_until(node) < math.inf and not seen.wrote_alone(node):
             return UNPROVEN_FILES
     return None
 
 
 def is_guaranteed(seen: Observation) -> bool:
-    """Returns whether the shard is synchronous, and a member of its in-sync set has kept its data."""
+    """Returns whether the shard is synchronous, may not give up a member of its in-sync set, and one of them has kept its data."""
     erasures = [each for each in seen.downtimes if each.keeps_until < math.inf]
-    return seen.synchronous and any(
+    return seen.synchronous and not seen.may_use_exit() and any(
         seen.keeps_until(node) == math.inf and not any(seen.wrote_without(each.node, node, before=each.end) for each in erasures)
         for node in seen.nodes)
 
@@ -225,7 +252,7 @@ def may_discard_data(seen: Observation) -> bool:
     """Returns whether a node can have had writes, acknowledged or not, that are more than a tail and that the shard gave up."""
     # A replica that the Sentinels have not reconfigured yet resyncs from a primary that has restarted with less data.
     may_resync = seen.uses_sentinel and seen.keeps_until(seen.primary) < math.inf
-    return bool(seen.lost) or may_resync or all(seen.keeps_until(node) < math.inf for node in seen.nodes)
+    return bool(seen.lost) or may_resync or seen.used_exit or all(seen.keeps_until(node) < math.inf for node in seen.nodes)
 
 
 def has_accepted_more_than_lost(seen: Observation, restart: Downtime) -> bool:
@@ -238,6 +265,8 @@ def has_accepted_more_than_lost(seen: Observation, restart: Downtime) -> bool:
 def explain_loss(seen: Observation, write: Write) -> Reason | None:
     if not seen.downtimes or is_guaranteed(seen):
         return None
+    if write.acknowledged > seen.unprotected_since - LOG_DELAY:
+        return SECOND_FAULT
     if write.is_deletion and seen.persistence == Persistence.CACHE and not seen.synchronous and not seen.uses_sentinel:
         # As in Redis, only a primary serves the outdated file of a full sync.
         primaries = {seen.primary, *(each.node for each in seen.downtimes if seen.wrote_alone(each.node, before=each.start))}
@@ -266,8 +295,8 @@ def explain_loss(seen: Observation, write: Write) -> Reason | None:
             return REPLACED
     for erasure in (each for node in seen.nodes for each in erasures(node)):
         def was_given_up(keeper: int) -> bool:
-            # A synchronous shard must wait for the absent node, unless that node had left the in-sync set.
-            if seen.synchronous and not seen.wrote_without(erasure.node, keeper, before=erasure.start):
+            # A synchronous shard must wait for the absent node, unless that node had left the in-sync set or the wait is over.
+            if seen.synchronous and not seen.wrote_without(erasure.node, keeper, before=erasure.start) and not seen.has_waited_for(keeper):
                 return False
             return seen.is_absent(keeper) or any(each.node == erasure.node and erasure.end < each.sent < away.end + REPLICATION_LAG
                                                  for away in seen.downtimes_of(keeper) for each in seen.writes)

@@ -68,7 +68,7 @@ def hold_to_promise(site: Site, clients: Clients, host: Host, is_lost: bool, rng
         site.stop(nodes, rng)
         site.start(nodes)
     outcome = clients.end_event()
-    may_lose_writes = is_lost and not site.topology.is_synchronous
+    may_lose_writes = is_lost and site.topology.sync_mode == "no"
     if outcome.seconds_down == float("inf") or outcome.lost_keys or outcome.returned_keys or (outcome.lost_writes and not may_lose_writes):
         raise Violation(f"DOCTOR said that the deployment survives, but after {what}: {outcome}")
     if is_lost:

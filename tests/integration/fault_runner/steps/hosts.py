@@ -20,6 +20,22 @@ def lose(trial: Trial, target: Target) -> None:
     trial.observer.observe("without the host")
 
 
+def crash(trial: Trial, target: Target) -> None:
+    """Kills all processes of a host whose kernel keeps running."""
+    trial.injector.crash(*trial.topology.nodes_on(target.node.machine))
+    time.sleep(target.seconds)
+
+
+def freeze(trial: Trial, target: Target) -> None:
+    with trial.injector.frozen(*trial.topology.nodes_on(target.node.machine)):
+        time.sleep(target.seconds)
+
+
+def cut_power(trial: Trial, target: Target) -> None:
+    trial.injector.cut_power(target.node.machine)
+    time.sleep(target.seconds)
+
+
 def crash_then_lose(trial: Trial, target: Target) -> None:
     """Loses the host that has two primaries if the crash has caused a failover."""
     trial.injector.crash(target.primary)

@@ -3,7 +3,7 @@
 import time
 
 from ..trial import Target, Trial
-from .nodes import kill_if_in_sync, retry_kill, sometimes_idle
+from .nodes import kill_if_in_sync, removal_delay, retry_kill, sometimes_idle
 
 
 def isolate(inbound: str | None, outbound: str | None, trial: Trial, target: Target) -> None:
@@ -21,8 +21,26 @@ def split_shard(trial: Trial, target: Target) -> None:
         time.sleep(target.seconds)
 
 
+def drop_replication(trial: Trial, target: Target) -> None:
+    """Drops the packets from the replica's host to the primary's client port. The cluster bus keeps working."""
+    with trial.injector.unreachable("replication failure", target.replica):
+        with target.primary.machine.blocking([target.primary.port], f"DROP -s {target.replica.host}"):
+            time.sleep(target.seconds)
+
+
+def close_replication(trial: Trial, target: Target) -> None:
+    """Closes the replication link again and again."""
+    until = time.monotonic() + target.seconds
+    with trial.injector.unreachable("replication failure", target.replica):
+        while True:
+            trial.topology.insist(target.node, "CLIENT", "KILL", "TYPE", "replica" if target.node is target.primary else "master")
+            if time.monotonic() > until:
+                break
+            time.sleep(target.rng.uniform(0, 0.3))
+
+
 def split_shard_then_freeze(trial: Trial, target: Target) -> None:
-    """Lets the primary continue alone first. If it is then frozen, its outdated replica must not be promoted."""
+    """Lets the primary continue alone first. If it is then frozen, only `sync-replication auto` lets its outdated replica take over."""
     with trial.injector.partitioned(target.node.machine, [target.partner.machine]):
         time.sleep(target.rng.uniform(0.4, 1.0) * trial.topology.timeout)
         with trial.injector.frozen(target.node):
@@ -33,7 +51,7 @@ def split_shard_then_kill(trial: Trial, target: Target) -> None:
     """Kills the node while writes have not reached the replica, which a plain kill rarely does at this write rate."""
     def try_kill() -> bool:
         with trial.injector.partitioned(target.node.machine, [target.partner.machine]):
-            time.sleep(trial.topology.timeout / 12)
+            time.sleep(removal_delay(trial.topology) / 6)
             if not kill_if_in_sync(trial, target):
                 return False
             # The kernel would deliver the dead process's writes if the partition ended before the failover.

@@ -2,6 +2,7 @@
 
 import contextlib
 import errno
+import math
 import os
 import shutil
 import time
@@ -10,15 +11,22 @@ from collections.abc import Callable, Iterator
 from testbed import request_bytes
 
 from ..hosts import execute
+from ..topology import Topology
 from ..trial import Target, Trial
 
 IDLE_PRIMARY_SHARE = 1 / 3
+STALL_LIMIT = 0.4  # With `sync-replication auto`, a replica that stalls for this long leaves the in-sync set.
+
+
+def removal_delay(topology: Topology) -> float:
+    """Returns how long a primary waits for its only replica."""
+    return min(topology.timeout / 2, STALL_LIMIT if topology.sync_mode == "auto" else math.inf)
 
 
 def kill_if_in_sync(trial: Trial, target: Target) -> bool:
     """Kills the node, unless it may have become the only member of the in-sync set.
 
-    A busy machine can delay a replica for half the node timeout, after which the primary removes it. Destroying the
+    A busy machine can delay a replica for so long that the primary removes it. Destroying the
     primary's data would then be outside the guarantee. So the node is frozen first, and is killed only if the status
     is too recent for a removal to have started since.
     """
@@ -27,7 +35,7 @@ def kill_if_in_sync(trial: Trial, target: Target) -> bool:
     if not topology.healthy_primary(target.shard):
         return False
     with trial.injector.frozen(target.node):
-        if topology.is_synchronous and lag + time.monotonic() - started > topology.timeout / 4:
+        if topology.is_synchronous(target.shard) and lag + time.monotonic() - started > removal_delay(topology) / 2:
             return False
         trial.injector.crash(target.node)
     return True

@@ -1,6 +1,6 @@
 """CLUSTER APPLY, and turning persistence and features off and on. Each action ends with the original settings."""
 
-from ..deployments import PERSISTENCE_OPTIONS, SECRET
+from ..deployments import PERSISTENCE_OPTIONS, SECRET, Program
 from ..nodes import Options
 from ..topology import Topology, log
 from ..trial import Target, Trial
@@ -73,7 +73,7 @@ def abandon_aof(trial: Trial, target: Target) -> None:
 
 def set_replication_mode(topology: Topology, options: Options) -> None:
     topology.set_options(options)
-    expected = ("on" if topology.is_synchronous else "off", topology.options.get("cluster-quorum", "primaries"))
+    expected = ("off" if topology.sync_mode == "no" else "on", topology.options.get("cluster-quorum", "primaries"))
 
     def has_switched(info: dict[str, str]) -> bool:
         return (info["sync_replication_state"], info.get("sync_quorum", "primaries")) == expected
@@ -91,7 +91,8 @@ def toggle_quorum(trial: Trial, target: Target) -> None:
 def toggle_sync(trial: Trial, target: Target) -> None:
     topology = trial.topology
     changes = [("cluster-quorum", "primaries", "nodes")] * topology.all_nodes_vote
-    changes.append(("sync-replication", "no", "yes") if topology.is_synchronous else ("sync-replication", "yes", "no"))
+    modes = ["yes", "no"] + ["auto"] * all(node.binary == Program.SKEIN.path for node in topology.nodes)
+    changes.append(("sync-replication", target.rng.choice([mode for mode in modes if mode != topology.sync_mode]), topology.sync_mode))
     for name, changed, _ in changes:
         set_replication_mode(topology, {name: changed})
     disturb(trial, target)
