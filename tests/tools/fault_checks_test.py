@@ -52,8 +52,8 @@ class Checks(unittest.TestCase):
             self.assertEqual(len(list(check_exits(trial))), violations)
 
     def test_a_node_is_alone_only_while_it_is_a_primary_without_replicas_in_sync(self):
-        line = "Synchronous replication: the primary is 1a2b (10.0.0.1:{}), and the replicas in sync are: {}"
-        records = [(10, line.format(7000, "3c4d (10.0.0.2:7003)")), (20, line.format(7000, "none")), (30, line.format(7003, "none"))]
+        line = "Synchronous replication: the primary is 10.0.0.1:{} (1a2b3c4d), and the replicas in sync are: {}"
+        records = [(10, line.format(7000, "10.0.0.2:7003 (5e6f7a8b)")), (20, line.format(7000, "none")), (30, line.format(7003, "none"))]
         node = MagicMock(port=7000, decisions=lambda _: records)
         self.assertEqual([Node.alone_since(node, moment) for moment in (5, 15, 25, 35)], [math.inf, math.inf, 20, math.inf])
 

@@ -103,7 +103,7 @@ class Node(Server):
     def alone_since(self, moment: float) -> float:
         """If the node's log says that it had no replica in sync at `moment`, returns since when. Otherwise returns infinity."""
         logged, text = max((each for each in self.decisions("kSyncRecord") if each[0] < moment), key=lambda each: each[0], default=(0, ""))
-        return logged if re.search(rf"is now off|the primary is [^,]*:{self.port}\b[^,]*, and the replicas in sync are: none", text) else math.inf
+        return logged if re.search(rf"is now off|the primary is \S+:{self.port} \S+, and the replicas in sync are: none", text) else math.inf
 
     def findings(self) -> list[Finding]:
         if self.kind is Kind.SENTINEL:  # Its report has no JSON form.
