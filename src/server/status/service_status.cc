@@ -37,8 +37,7 @@ Readiness ServiceStatus::readiness() const {
   const ClusterNode* const node = parts_.role.is_in_cluster() ? &parts_.role.cluster().node() : nullptr;
   const SyncInfo sync = node != nullptr && parts_.role.is_replica() ? node->views.sync_info() : SyncInfo{};
   // A replica that was ready stays so while it reconnects for its shard's change of mode.
-  const bool is_switching = sync.is_switching && replication.has_replica_data();
-  const bool is_link_down = parts_.role.is_replica() && !replication.is_link_up() && !is_switching;
+  const bool is_link_down = parts_.role.is_replica() && !replication.is_link_up() && !sync.is_switching;
   return decide_readiness(
       {.is_stopping = parts_.stopping.is_final || parts_.stopping.ending.is_under_way(),
        .is_loading = parts_.loading.shuts_gate(),
@@ -47,7 +46,7 @@ Readiness ServiceStatus::readiness() const {
        .is_link_down = is_link_down,
        .has_data = is_link_down && replication.has_replica_data(),
        .is_primary_down = is_link_down && replication.is_primary_down() && !is_primary_up_on_bus(node),
-       .awaits_membership = sync.awaits_membership && !is_switching && replication.is_link_up() &&
+       .awaits_membership = sync.awaits_membership && !sync.is_switching && replication.is_link_up() &&
                             !replication.has_diverged()});
 }
 

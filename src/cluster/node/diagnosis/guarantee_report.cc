@@ -148,7 +148,8 @@ bool SyncReport::may_end_series(const insync::Record& record) const {
 
 bool SyncReport::is_switching() const {
   constexpr seconds kReconnectTime{3};
-  return switched_at_ && shared_.last_tick - *switched_at_ < kReconnectTime;
+  return switched_at_ && primary_at_switch_ == self().primary &&
+         shared_.last_tick - *switched_at_ < kReconnectTime;
 }
 
 // Returns whether the operator probably wants the guarantee for this shard, and a node needs a change first.
@@ -157,7 +158,12 @@ bool SyncReport::needs_fix(NodeIndex primary, const insync::GuaranteeStatus& sta
   const NodeIndex index = status.node ? topology_.find(*status.node) : kNoNode;
   if (index.is_none() || topology_.node(index).has_failed()) return false;
   const Node& node = topology_.node(index);
-  if (status.state == kStarting) return primary == kSelf && seconds_in_state_ >= kSecondsUntilSlowStart;
+  if (status.state == kStarting) {
+    // Once a record has been chosen, kSyncReplicaOut names the replica.
+    const insync::Record* record = uses_.records.record();
+    return primary == kSelf && seconds_in_state_ >= kSecondsUntilSlowStart &&
+           (record == nullptr || record->id.number == 0);
+  }
   if (status.state != kTurnedOff && status.state < kRedisNode) return false;
   const std::vector<NodeIndex> replicas = topology_.replicas_of(primary);
   if (replicas.empty()) return false;

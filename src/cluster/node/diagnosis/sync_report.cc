@@ -482,7 +482,10 @@ void SyncReport::log_record(Now now) {
   const bool has_replicated = self().is_primary() ? before.id.shard != 0 || record->id.number == 0
                                                   : data_.primary_silence != milliseconds::max() &&
                                                         (before.is_on || record->id.number <= 1);
-  if (uses_.policy.is_automatic() && record->is_on != before.is_on && has_replicated) switched_at_ = now.mono;
+  if (uses_.policy.is_automatic() && record->is_on != before.is_on && has_replicated) {
+    switched_at_ = now.mono;
+    primary_at_switch_ = self().primary;
+  }
   const auto say = [&](std::string text) {
     uses_.decisions.decide(EventLevel::kNotice, "kSyncRecord", std::move(text), now);
   };

@@ -106,6 +106,7 @@ class SyncReport final : public Part {
   insync::Record logged_;
   std::map<FindingId, int> seconds_found_;  // How many seconds each finding has lasted.
   std::optional<MonoTime> switched_at_;
+  NodeIndex primary_at_switch_ = kNoNode;
   insync::GuaranteeStatus seen_guarantee_;
   int seconds_in_state_ = 0;  // How long `seen_guarantee_` has lasted, up to the longest time that matters.
   insync::GuaranteeStatus logged_guarantee_;

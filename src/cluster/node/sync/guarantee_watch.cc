@@ -25,7 +25,9 @@ insync::Guarantee GuaranteeWatch::of_members(const insync::Record& record) const
   const NodeIndex primary = topology_.find(record.primary().node);
   if (primary.is_none()) return kNoPrimary;
   const HostNames hosts(topology_, health_);
-  insync::Guarantee best = record.id.number == 0 ? kStarting : kReplicaOut;
+  // The first chosen record may precede the replicas' reconnection.
+  const bool is_new = record.id.number == 0 || (record.id.number == 1 && record.members.size() == 1);
+  insync::Guarantee best = is_new ? kStarting : kReplicaOut;
   for (const insync::Member& member : std::span(record.members).subspan(1)) {
     const NodeIndex index = topology_.find(member.node);
     if (primary == kSelf ? uses_.in_sync.problem_of(member) != InSyncSet::Problem::kNone
