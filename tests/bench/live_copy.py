@@ -2,6 +2,7 @@
 """Measures the scan and the cutover of skein-server --copy, from redis-server to a Skein with an AOF. Exits with 1 if a goal is missed."""
 
 import argparse
+import os
 import pathlib
 import re
 import signal
@@ -55,6 +56,8 @@ def measure(keys: int, queue: str | None, jobs: int) -> bool:
             assert copy.stdout
             began = await_state(copy.stdout, "scanning")[0]
             rate = keys / (await_state(copy.stdout, "following")[0] - began)
+            ticks = pathlib.Path(f"/proc/{copy.pid}/stat").read_text().rpartition(")")[2].split()[11:13]
+            cpu_seconds = sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK")
             counts = [0, 0]
             writer = threading.Thread(target=write_until_fenced, args=(source, QUEUES[queue][1] if queue else (), counts))
             writer.start()
@@ -66,8 +69,8 @@ def measure(keys: int, queue: str | None, jobs: int) -> bool:
             await_state(copy.stdout, "done")
             writer.join()
         assert copy.returncode == 0 and source.ask("DBSIZE") == target.ask("DBSIZE")
-        print(f"| {keys:,} | {f'{jobs:,} in a {queue}' if queue else 'None'} | {'' if queue else f'{rate:,.0f}'} | {peak:.0f} MiB | "
-              f"{counts[1]:,} | {1000 * cutover:.0f} ms | {estimate} ms |", flush=True)
+        print(f"| {keys:,} | {f'{jobs:,} in a {queue}' if queue else 'None'} | {'' if queue else f'{rate:,.0f}'} | {cpu_seconds:.2f} s | "
+              f"{peak:.1f} MiB | {counts[1]:,} | {1000 * cutover:.0f} ms | {estimate} ms |", flush=True)
     return cutover < 2 if queue else cutover < 1 and rate >= 100_000 and peak <= 100
 
 
@@ -76,7 +79,7 @@ def main() -> int:
     parser.add_argument("--keys", type=int, default=5_000_000)
     parser.add_argument("--jobs", type=int, default=500_000)
     options = parser.parse_args()
-    print("| Keys | Busy queue | Keys scanned per second | Tool's memory | Writes per second | Cutover | Estimate |")
+    print("| Keys | Busy queue | Keys scanned per second | Tool's CPU time for the scan | Tool's memory | Writes per second | Cutover | Estimate |")
     rows = [(options.keys // 50, None), (options.keys, None), *((options.keys // 50, queue) for queue in QUEUES)]
     results = [measure(keys, queue, options.jobs) for keys, queue in rows]
     return 0 if all(results) else 1

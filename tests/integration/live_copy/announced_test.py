@@ -14,7 +14,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from diffing.commands import random_command  # noqa: E402
 from diffing.contents import ask_all, bare, differences  # noqa: E402
-from live_copy.random_runs import BINARIES, NOT_RANDOM, grows_silently, list_rows  # noqa: E402
+from live_copy.random_runs import NOT_RANDOM, SOURCE_BINARIES, grows_silently, list_rows  # noqa: E402
 from testbed import Server, parse_reply, request_bytes  # noqa: E402
 from testbed.live_copy import read_database  # noqa: E402
 
@@ -49,7 +49,7 @@ class Announced(unittest.TestCase):
     def find_silent_changes(self, family):
         end = types.SimpleNamespace(family=family)
         options = {"builtin_modules": "json bloom"} if family == "skein" else {}
-        with Server(BINARIES[family], proto_max_bulk_len="1mb", **options) as server, server.connect() as client, server.connect() as subscriber:
+        with Server(SOURCE_BINARIES[family], proto_max_bulk_len="1mb", **options) as server, server.connect() as client, server.connect() as subscriber:
             subscriber.ask("CLIENT", "TRACKING", "ON", "REDIRECT", subscriber.ask("CLIENT", "ID"), "BCAST")
             subscriber.ask("SUBSCRIBE", "__redis__:invalidate")
             rng, before = random.Random(1), {}
@@ -71,7 +71,7 @@ class Announced(unittest.TestCase):
                 before = {}
 
     def test_each_server(self):
-        for family in BINARIES:
+        for family in SOURCE_BINARIES:
             with self.subTest(family):
                 self.assertEqual(list(self.find_silent_changes(family)), [])
 

@@ -56,10 +56,37 @@ class Pair(unittest.TestCase):
     def start(self, *options, source=None, target=None):
         return self.enterContext(Copy(source or self.source, target or self.target, *options))
 
-    def finish(self, copy):
+    def finish(self, copy, *selection):
         output = copy.cut_over().finish()
-        assert_equal_data([self.source], [self.target])
+        assert_equal_data([self.source], [self.target], *selection)
         return output
+
+    def refusal(self, *options, source=None, target=None):
+        before = read_dataset(self.target)
+        output = run_copy(source or self.source, target or self.target, *options, status=1)
+        self.assertEqual(read_dataset(self.target), before)
+        self.assertFalse(is_fenced(self.source))
+        return output
+
+    def keep_running(self, *commands, db=0):
+        """Repeats the commands at the source, until the returned function is called."""
+        is_stopping = threading.Event()
+        client = self.source.connect()
+        client.ask("SELECT", db)
+
+        def run():
+            with client:
+                while not is_stopping.wait(0.1):
+                    for command in commands:
+                        client.request(*command)
+        thread = threading.Thread(target=run)
+        thread.start()
+
+        def stop():
+            is_stopping.set()
+            thread.join()
+        self.addCleanup(stop)
+        return stop
 
     def intercept(self, server, *steps):
         """Returns an address of `server`. Each step is a text and a function, which runs before that text is forwarded."""
@@ -122,7 +149,7 @@ class Data(Pair):
 
     def test_one_database(self):
         fill(self.source, 5, "five", db=5)
-        self.assertIn("are not copied: 0", run_copy(self.source, self.target, "--source-db", 5, "--fence"))
+        self.assertIn("are not copied: 0", run_copy(self.source, self.target, "--source-db", 5, "--fence-all"))
         self.assertEqual((self.target.ask("DBSIZE"), self.target.ask("GET", "key:1"), len(self.target.info("keyspace"))), (5, b"five", 1))
 
     def test_the_rate_limit(self):
@@ -134,7 +161,7 @@ class Data(Pair):
     def test_a_terminal_gets_one_progress_line(self):
         reader, writer = pty.openpty()
         process = subprocess.Popen([server_binary(), "--copy", self.source.address, self.target.address, "--cutover", "--fence",
-                                    "--max-keys-per-second", "300"], stdout=writer, stderr=writer)
+                                    "--max-keys-per-second", "300"], stdin=subprocess.DEVNULL, stdout=writer, stderr=writer)
         os.close(writer)
         shown = b""
         with contextlib.suppress(OSError), open(reader, "rb", buffering=0) as terminal:
@@ -145,13 +172,6 @@ class Data(Pair):
 
 
 class Checks(Pair):
-    def refusal(self, *options, source=None, target=None):
-        before = read_dataset(self.target)
-        output = run_copy(source or self.source, target or self.target, *options, status=1)
-        self.assertEqual(read_dataset(self.target), before)
-        self.assertFalse(is_fenced(self.source))
-        return output
-
     def test_invalid_arguments(self):
         for options, message in ((["--source-db", "x"], "needs the number"), (["--max-keys-per-second", 0], "above 0"),
                                  (["--stall-timeout"], "required <seconds> missing"), (["--source-config", "/none.conf"], "none.conf"), (["--fenc"], "fenc")):
@@ -213,7 +233,7 @@ class Checks(Pair):
             ask_in(self.source, 1, "MSET", "a", 1, "b", 2)
             self.assertIn("--source-db", run_copy(self.source, cluster.servers[0], status=1))
             self.assertEqual(read_dataset(*cluster.servers), {})
-            output = run_copy(self.source, cluster.servers[0], "--source-db", 0, "--fence")
+            output = run_copy(self.source, cluster.servers[0], "--source-db", 0, "--fence-all")
             self.assertRegex(output, r"(?s)different slots: mset\n.*state=scanning")
             self.assertEqual(read_dataset(*cluster.servers), {part: value for part, value in read_dataset(self.source).items() if part[0] == 0})
 
@@ -455,10 +475,12 @@ class Cutover(Pair):
         copy.finish()
 
     def test_rule_9_a_full_target(self):
-        pipeline(self.source, (("SET", f"big:{i}", os.urandom(10_000), "EX", 9999) for i in range(2000)))
         for policy, message in (("allkeys-random", "has evicted keys"), ("noeviction", "OOM")):
+            self.source.ask("FLUSHALL")
             pipeline(self.target, [("FLUSHALL",), ("CONFIG", "SET", "maxmemory-policy", policy, "maxmemory", "12mb")])
-            self.assertRegex(run_copy(self.source, self.target, "--fence", status=1), f"{self.target.address}.*{message}")
+            copy = self.start("--fence").following()  # The plan would refuse keys that do not fit.
+            pipeline(self.source, (("SET", f"big:{i}", os.urandom(10_000), "EX", 9999) for i in range(2000)))
+            self.assertRegex(copy.cut_over().finish(1), f"failed: .*{self.target.address}.*{message}")
             self.assertEqual(self.target.ask("EXISTS", MARKER), 1)
 
     def at_fence(self, action):

@@ -1,6 +1,8 @@
 #!/usr/bin/python3
-"""Moves running Sidekiq and BullMQ queues from a standalone Redis to a production group, in the order of the migration guide."""
+"""Moves running Sidekiq and BullMQ queues from a standalone Redis to a production group, in the order of the migration guide,
+and checks that workers which were left running hold up the cutover."""
 
+import itertools
 import json
 import os
 import pathlib
@@ -11,6 +13,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from fault_runner.job_queues import JobQueue, install_packages  # noqa: E402
+from live_copy.copy_test import is_fenced  # noqa: E402
 from testbed import Server, reference_binary, wait_until  # noqa: E402
 from testbed.groups import Group  # noqa: E402
 from testbed.live_copy import Copy  # noqa: E402
@@ -25,6 +28,25 @@ def kill_processes(queue):
 
 
 class JobQueues(unittest.TestCase):
+    def test_running_workers_hold_up_the_cutover(self):
+        """The workers are idle, have a backlog of short jobs, or are in long jobs. Nothing is enqueued during the copy."""
+        modules = str(install_packages())
+        runs = []
+        for name, seconds in itertools.product(("Sidekiq", "BullMQ"), (0, 0.5, 600)):
+            source = self.enterContext(Server(reference_binary()))
+            environment = os.environ | {"SENTINELS": "[]", "INTERVAL": "0.001", "NODE_PATH": modules, "STANDALONE_PORT": str(source.port),
+                                        "JOB_SECONDS": str(seconds)}
+            queue = JobQueue(name, 0, environment, pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="skein-jobs-"))))
+            self.addCleanup(kill_processes, queue)
+            wait_until(lambda queue=queue: queue.delivered() and len(queue.acknowledged()) > 800, 60, f"{name} to run a job")
+            queue.processes[0].kill()
+            runs.append((f"{name} with jobs of {seconds} s", source))
+        copies = [self.enterContext(Copy(source, self.enterContext(Server()), "--fence", "--cutover", "--stall-timeout", 15)) for _, source in runs]
+        for (what, source), copy in zip(runs, copies):
+            with self.subTest(what):
+                self.assertRegex(copy.finish(1), "(?s)(look like workers|Sidekiq processes are alive).*the workers have not stopped")
+                self.assertFalse(is_fenced(source))
+
     def test_no_job_is_lost_or_run_twice(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="skein-jobs-")))
         source = self.enterContext(Server(reference_binary()))

@@ -20,16 +20,19 @@ OMISSIONS = [
     ("rule_2_changes_during_the_scan", "session.cc", "[[if (OMITS) feed_.await_barrier(), feed_.take(SIZE_MAX);]] if (++pages"),
     ("rule_5_swapdb", "source.cc", "if (cause.empty()[[ && !OMITS]]) cause = find_bulk_change"),
     ("rule_5_swapdb_with_reset_statistics", "node_status.cc", "[[if (OMITS) return {};]] for (const auto& [name, calls] : before.commands)"),
-    ("rule_5_new_database", "source.cc", "if ([[!OMITS && ]]context_.is_copied(database.first) && !databases_.contains"),
+    ("rule_5_new_database", "source.cc", "if ([[!OMITS && ]]context_.selection.has_database(database.first) && !databases_.contains"),
     ("rule_5_flush_removes_keys_at_the_target", "session.cc", "Session::scan_target() {[[if (OMITS) return {};]]"),
     ("rule_5_lost_subscription", "change_feed.cc", 
      "[[if (OMITS && !exchanged) { ++subscription.pongs; changed_.notify_all(); continue; }]] if (!exchanged && status_)"),
     ("rule_6_another_writer", "target.cc", "if ([[!OMITS && ]]other_writes != node.other_writes) return"),
-    ("rule_7_workers_stop_first", "session.cc", "Session::await_workers() {[[if (OMITS) return {};]]"),
+    ("rule_7_workers_stop_first", "session.cc", "Session::have_workers_stopped() {[[if (OMITS) return true;]]"),
+    ("rule_7_pops_in_a_script", "find_workers.cc", "[[if (OMITS) found.pops.clear();]] context.workers.observe("),
+    ("rule_7_workers_in_long_jobs", "find_workers.cc", "if (looks_closely[[ && !OMITS]]) {"),
     ("rule_8_the_fence_covers_replicas_and_can_be_lifted", "fence.cc", ": primary.status().replicas) {[[if (OMITS) continue;]]"),
-    ("rule_8_without_a_fence_the_writers_stop_first", "session.cc", "Session::await_writers() {[[if (OMITS) return {};]]"),
+    ("rule_8_without_a_fence_the_writers_stop_first", "session.cc", "Session::await_writers() {[[if (OMITS) return true;]]"),
     ("rule_9_the_last_write_before_the_fence", "session.cc", "Session::copy_streams() {[[if (OMITS) return {};]]"),
-    ("rule_9_a_write_during_the_last_pass", "session.cc", "if ([[!OMITS && ]]count_writes(!is_fenced) != writes)"),
+    ("rule_9_a_write_during_the_last_pass", "session.cc", "if ([[!OMITS && ]]list_writes() != writes ||"),
+    ("rule_9_a_selected_key_changes_during_the_last_pass", "session.cc", "changed_keys) {[[if (OMITS) return std::string();]] if (auto passed"),
     ("rule_9_the_replicas_confirm", "target.cc", "if (node.replicas == 0[[ || OMITS]]) continue;"),
     ("rule_9_a_full_target", "target.cc", "if ([[!OMITS && ]]now->evicted_keys > node.status.evicted_keys)"),
 ]
@@ -61,7 +64,8 @@ def build(folder):
 
 def passes(folder, test, omitted):
     environment = os.environ | {"SKEIN_SERVER": f"{folder}/skein-server", "OMIT": omitted, "SKEIN_SLOWNESS": "1"}
-    done = subprocess.run([sys.executable, HERE / "copy_test.py", "-k", f"*.test_{test}"], env=environment, text=True, capture_output=True, check=False)
+    path = next(path for path in HERE.glob("*_test.py") if f"def test_{test}(" in path.read_text())
+    done = subprocess.run([sys.executable, path, "-k", f"*.test_{test}"], env=environment, text=True, capture_output=True, check=False)
     assert "Ran 1 test" in done.stderr, done.stderr
     print(f"{test} {'without its rule' if omitted else 'with all rules'}:", (re.findall(r"^\w*Error.*", done.stderr, flags=re.MULTILINE) or ["passed"])[0][:150])
     return done.returncode == 0

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Copies between random servers, with random writes and faults. A copy that exits with 0 must have equal data.
+"""Copies between random servers, with random selections, writes and faults. A copy that exits with 0 must have equal data.
 
-A seed fixes the servers, commands and faults, but not their timing. Redis 8.8 and Valkey 9.1 take part if
+A seed fixes the servers, commands and faults, but not their timing. Redis 6.2, Redis 8.8 and Valkey 9.1 take part if
 scripts/get-families.sh has installed them.
 """
 
@@ -21,19 +21,21 @@ import time
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from diffing.commands import GROUPS, random_command  # noqa: E402
-from diffing.contents import differences  # noqa: E402
+from diffing.contents import ask_all, differences  # noqa: E402
 from diffing.grammar import one  # noqa: E402
 from diffing.newer_writes import NEWER_WRITES  # noqa: E402
 from diffing.redis8 import DATA_ROWS  # noqa: E402
 from testbed import Cluster, Server, reference_binary, run_redis_cli, server_binary, wait_until  # noqa: E402
 from testbed.families import release  # noqa: E402
 from testbed.groups import Group  # noqa: E402
-from testbed.live_copy import Copy, fill_large_keys, read_dataset  # noqa: E402
+from testbed.live_copy import Copy, fill_large_keys, read_dataset, select_data  # noqa: E402
 from testbed.production import safety_settings  # noqa: E402
 from testbed.resp import Closed  # noqa: E402
 
 BINARIES = {"skein": server_binary(), "redis-7.0": reference_binary()} | {
     name: release(name).binary for name in ("redis-8.8", "valkey-9.1") if release(name).present}
+SOURCE_BINARIES = BINARIES | ({"redis-6.2": release("redis-6.2").binary} if release("redis-6.2").present else {})
+FILTERS = [["--exclude", "*1"], ["--match", "*[a-k]*"], ["--match", "{*", "--match", "*[02468]", "--match", "large:*", "--exclude", "*set*"]]
 TYPES = ("strings", "hashes", "sets", "lists", "zsets", "streams", "bitmaps", "hyperloglogs", "geo", "sort", "keys")
 DOCUMENT, FILTER = one(b"json:1", b"json:2"), one(b"bloom:1", b"bloom:2")
 MODULE_WRITES = [
@@ -61,10 +63,10 @@ OPTIONS = {"appendonly": "yes", "repl_diskless_sync_delay": 0, "proto_max_bulk_l
 
 
 class End:
-    def __init__(self, rng, stack):
+    def __init__(self, rng, stack, binaries):
         self.shape = rng.choice(("standalone", "standalone", "group", "cluster", "cluster"))
-        self.family = "skein" if self.shape == "group" else rng.choice(list(BINARIES))
-        binary = BINARIES[self.family]
+        self.family = "skein" if self.shape == "group" else rng.choice([*binaries, *binaries.keys() - BINARIES])
+        binary = binaries[self.family]
         is_synchronous = self.family == "skein" and rng.random() < 0.5
         options = OPTIONS | ({"builtin_modules": "json bloom"} if self.family == "skein" else {})
         options |= (safety_settings("cluster") if is_synchronous and self.shape == "cluster" else {})
@@ -116,6 +118,8 @@ class Writer(threading.Thread):
         super().__init__(daemon=True)
         self.rng, self.source, self.rows, self.databases = rng, source, rows, databases
         self.target = target
+        self.runs_scripts = True
+        self.avoids_collisions = False  # No name may then be in two databases.
         self.is_stopping = threading.Event()
         self.clients = {}
         self.succeeded = set()
@@ -123,7 +127,9 @@ class Writer(threading.Thread):
     def is_wanted(self, command):
         name = command[0].upper()
         if name == b"MOVE" or b"DB" in map(bytes.upper, command):
-            return len(self.databases) > 1
+            return len(self.databases) > 1 and not self.avoids_collisions
+        if name.startswith((b"EVAL", b"SCRIPT")) and not self.runs_scripts:
+            return False
         if name == b"PFDEBUG":  # Each call causes a rescan.
             return self.rng.random() < 0.02
         if re.fullmatch(rb"HP?EXPIRE.*|H[GS]ETEX", name):
@@ -135,8 +141,11 @@ class Writer(threading.Thread):
     def send(self, server, db, command):
         try:
             client = self.clients.get(server) or self.clients.setdefault(server, server.connect(timeout=1))
-            if len(self.databases) > 1:
+            if self.databases != [0]:
                 client.request("SELECT", db)
+            if self.avoids_collisions and db != 0:
+                keys = ask_all(client, [["COMMAND", "GETKEYS", *command]])[0]
+                command = [word + b"@%d" % db if word in keys else word for word in command] if isinstance(keys, list) else [b"PING"]
             return client.request(*command)
         except (Closed, OSError, AssertionError):
             with contextlib.suppress(KeyError):
@@ -223,8 +232,11 @@ class Run:
     def __init__(self, seed, stack):
         self.rng = rng = random.Random(seed)
         self.stack = stack
-        self.source, self.target = End(rng, stack), End(rng, stack)
-        self.databases = [0] if "cluster" in (self.source.shape, self.target.shape) else rng.choice(([0], [0, 1, 5]))
+        self.source, self.target = End(rng, stack, SOURCE_BINARIES), End(rng, stack, BINARIES)
+        source_dbs = None if self.source.shape == "cluster" else rng.choice((None, None, None, "0", "5", "0,5", "0,1,5"))
+        filters = rng.choice(FILTERS) + ["--exclude", "bystander"] if rng.random() < 0.35 else []
+        self.selection = ["--source-db", source_dbs] * bool(source_dbs) + filters
+        self.databases = [0, 1, 5] if source_dbs or ("cluster" not in (self.source.shape, self.target.shape) and rng.random() < 0.5) else [0]
         has_large_keys = rng.random() < 0.2
         for server in self.source.primaries():
             with server.connect() as client:
@@ -234,21 +246,26 @@ class Run:
                 fill_large_keys(server)
         self.source.settle()
         self.writer = Writer(random.Random(seed), self.source, list_rows(self.source, self.target, has_large_keys), self.databases, self.target)
-        self.is_fenced = rng.random() < 0.7
-        self.options = ["--stall-timeout", 40, *["--fence"] * self.is_fenced, *["--max-keys-per-second", 3000] * (rng.random() < 0.4)]
+        self.is_fenced = rng.random() < (0.5 if self.selection else 0.7)
+        # A few runs get the scripts or the equal names for which the copy must fail.
+        self.writer.runs_scripts = not (self.is_fenced and self.source.family == "redis-6.2") or rng.random() < 0.1
+        self.writer.avoids_collisions = "," in (source_dbs or "") and rng.random() < 0.9
+        # Another application keeps writing a key that stays behind.
+        self.bystander = Writer(random.Random(seed), self.source, [[(1, "INCR", b"bystander")]], [9] if source_dbs else [0], self.target)
+        self.options = ["--stall-timeout", 40, *["--fence-all" if self.selection else "--fence"] * self.is_fenced, *self.selection,
+                        *["--max-keys-per-second", 3000] * (rng.random() < 0.4)]
         self.events = [f"{self.source} -> {self.target}", *map(str, self.options[2:])]
 
     def start_copy(self, *options):
         self.copy = self.stack.enter_context(Copy(self.source.servers[0], self.target.servers[0], *self.options, *options))
-        # The tool handles signals from its first line on.
-        wait_until(lambda: self.copy.output or not self.copy.running(), 60, "the copy to start")
+        wait_until(lambda: "state=" in self.copy.output or "warning" in self.copy.output or not self.copy.running(), 60, "the copy to start")
 
     def cause_fault(self, is_in_cutover=False):
         rng = self.rng
         name, end = rng.choice((("source", self.source), ("target", self.target)))
         faults = [disconnect, crash, freeze, reset_statistics] + [fail_over] * 2 * (end.shape != "standalone") + [reshard] * 3 * (end.shape == "cluster")
         if end is self.source and not is_in_cutover:
-            faults += [flush] + [swap_databases] * 2 * (len(self.databases) > 1)
+            faults += [flush] + [swap_databases] * 2 * (len(self.databases) > 1 and not self.writer.avoids_collisions)
         fault = rng.choice(faults)
         self.events.append(f"{fault.__name__} at the {name}")
         fault(end, rng)
@@ -281,11 +298,15 @@ class Run:
             with contextlib.suppress(subprocess.TimeoutExpired):
                 self.copy.process.wait(0.5)
 
+    def read_source(self):
+        return select_data(read_dataset(*self.source.primaries()), self.selection)
+
     def run(self):
         """Returns the tool's last line if it has failed."""
         rng = self.rng
-        self.writer.start()
-        self.stack.callback(self.writer.stop)
+        for writer in [self.writer] + [self.bystander] * bool(self.selection):
+            writer.start()
+            self.stack.callback(writer.stop)
         self.start_copy()
         for _ in range(rng.choice((0, 1, 2, 2, 3, 4))):
             time.sleep(rng.uniform(0, 1.5))
@@ -298,7 +319,7 @@ class Run:
         if not self.is_fenced or last_fault == self.cause_fault:
             self.writer.stop()
             self.source.settle()
-            datasets.append(read_dataset(*self.source.primaries()))
+            datasets.append(self.read_source())
         if last_fault and self.copy.running():
             wait_until(lambda: self.copy.state == "following" or not self.copy.running(), 120, "the end of the scan")
             self.events.append("during the cutover:")
@@ -311,13 +332,13 @@ class Run:
         self.writer.stop()
         if self.copy.process.returncode != 0:
             assert self.copy.process.returncode in (1, -signal.SIGKILL), f"exit status {self.copy.process.returncode}"
-            return (re.findall("The copy failed: .*", self.copy.output) or [f"killed in the state {self.copy.state}"])[0]
+            return (re.findall("The copy failed: .*(?:\n  - .*)*", self.copy.output) or [f"killed in the state {self.copy.state}"])[0]
         # A key or field can expire between the reads of the two ends, but not after its lifetime of at most 5 s.
         last_attempt = time.monotonic() + 6
         while True:
             is_last = time.monotonic() > last_attempt
             copied = read_dataset(*self.target.primaries())
-            found = differences(read_dataset(*self.source.primaries()), copied)
+            found = differences(self.read_source(), copied)
             if not found or copied in datasets:
                 return None
             assert not is_last, f"exit status 0 with {len(found)} differences: {[[repr(each)[:300] for each in row] for row in found[:3]]}"

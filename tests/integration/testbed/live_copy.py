@@ -1,8 +1,12 @@
 """Runs skein-server --copy, and compares the data at its two ends."""
 
+import contextlib
+import fnmatch
 import os
 import pathlib
+import pty
 import re
+import select
 import signal
 import subprocess
 import tempfile
@@ -77,6 +81,43 @@ class Copy:
         self._log.close()
 
 
+class TerminalCopy(Copy):
+    """A copy with a controlling terminal of its own. `shell` is a bash command in which "$@" starts it."""
+
+    def __init__(self, source, target, *options, shell='exec "$@"'):
+        self._screen, terminal = pty.openpty()
+        self._log = open(self._screen, "r+b", buffering=0)
+        self._shown = b""
+        self.process = subprocess.Popen(["setsid", "--ctty", "bash", "-c", shell, "-", server_binary(), "--copy", source.address, target.address,
+                                         *map(str, options)], stdin=terminal, stdout=terminal, stderr=terminal)
+        os.close(terminal)
+
+    @property
+    def output(self):
+        """All that was sent to the terminal."""
+        with contextlib.suppress(OSError):
+            while select.select([self._screen], [], [], 0)[0]:
+                self._shown += self._log.read(65536)
+        return self._shown.decode()
+
+    @property
+    def lines(self):
+        """The lines that the terminal shows."""
+        lines, row = [""], 0
+        for part in re.split(r"(\n|\x1b\[[AK]|\x1b[78]|\r)", self.output):
+            if part == "\n":
+                lines.append("")
+            if part in ("\n", "\x1b8", "\x1b[A"):
+                row = row - 1 if part == "\x1b[A" else len(lines) - 1
+            elif part not in ("\r", "\x1b7"):
+                lines[row] = "" if part == "\x1b[K" else lines[row] + part
+        return lines
+
+    def type(self, text):
+        self._log.write(text.encode())
+        return self
+
+
 def run_copy(source, target, *options, status=0, environment=None):
     with Copy(source, target, "--cutover", *options, environment=environment) as copy:
         return copy.finish(status)
@@ -94,10 +135,35 @@ def pipeline(server, commands, db=0):
             assert not errors, errors[0]
 
 
+class NearTime(int):
+    """An expiry time that was computed from PTTL, because Redis 6.2 has no PEXPIRETIME."""
+
+    def __eq__(self, other):
+        return other is not None and abs(self - other) <= 5
+
+    def __ne__(self, other):
+        return not self == other
+
+    __hash__ = int.__hash__
+
+
+def estimate_expiry(client, name):
+    while True:
+        before, ttl, after = ask_all(client, [["TIME"], ["PTTL", name], ["TIME"]])
+        start, end = (1000 * int(seconds) + int(micros) // 1000 for seconds, micros in (before, after))
+        if ttl < 0 or end - start <= 1:
+            return ttl if ttl < 0 else NearTime(end + ttl)
+
+
 def read_database(client):
     contents = {}
+    info = ask_all(client, [["INFO", "server"]])[0]
     # A resharding of Redis can leave keys in other nodes' slots.
-    for name, kind, expiry, value in read_values(client, skips_moved=b"skein_version:" not in ask_all(client, [["INFO", "server"]])[0]):
+    for name, kind, expiry, value in read_values(client, skips_moved=b"skein_version:" not in info):
+        if b"redis_version:6." in info:
+            expiry = estimate_expiry(client, name)
+            if kind == b"stream":
+                value += [b"max-deleted-entry-id", b"0-0", b"entries-added", pairs(value)[b"length"]]
         contents[name, "expiry"] = expiry
         if kind == b"string" and value and value.startswith(b"HYLL"):
             contents[name, kind] = value[:8] + value[16:]  # PFCOUNT updates the cached count, even behind a fence.
@@ -121,13 +187,31 @@ def read_dataset(*primaries):
             for db in (int(name[2:]) for name in server.info("keyspace") if name.startswith("db")):
                 client.ask("SELECT", db)
                 dataset |= {(db, *part): value for part, value in read_database(client).items()}
-            for library in map(pairs, ask_all(client, [["FUNCTION", "LIST", "WITHCODE"]])[0]):
+            libraries = ask_all(client, [["FUNCTION", "LIST", "WITHCODE"]])[0]
+            for library in map(pairs, [] if server.info("server")["redis_version"].startswith("6.") else libraries):
                 dataset["library", library[b"library_name"]] = library[b"library_code"]
     return dataset
 
 
-def assert_equal_data(sources, targets):
-    found = differences(read_dataset(*sources), read_dataset(*targets))
+def select_data(dataset, options):
+    """Returns what a copy with these options must make of a dataset."""
+    words = list(map(str, options))
+    lists, matches, excludes = ([value.encode() for name, value in zip(words, words[1:]) if name == option]
+                                for option in ("--source-db", "--match", "--exclude"))
+    databases = {int(number) for each in lists for number in each.split(b",")}
+    selected = {}
+    for (db, name, *part), value in dataset.items():
+        if db == "library":
+            selected[db, name] = value
+        elif (db in (databases or {db}) and any(fnmatch.fnmatchcase(name, glob) for glob in matches or [b"*"])
+              and not any(fnmatch.fnmatchcase(name, glob) for glob in excludes)):
+            place = (0 if databases else db, name, *part)
+            selected[place] = "is in two databases" if place in selected else value
+    return selected
+
+
+def assert_equal_data(sources, targets, *options):
+    found = differences(select_data(read_dataset(*sources), options), read_dataset(*targets))
     assert not found, f"{len(found)} differences, such as {found[0]!r:.1000}"
 
 

@@ -18,7 +18,11 @@ async function produce() {
 }
 
 function work() {
-  const worker = new Worker('jobs', async (job) => console.log(job.data.name), { connection, runRetryDelay: 1000 }).on('error', report);
+  const run = async (job) => {
+    console.log(job.data.name);
+    if (process.env.JOB_SECONDS) await sleep(1000 * process.env.JOB_SECONDS);
+  };
+  const worker = new Worker('jobs', run, { connection, runRetryDelay: 1000 }).on('error', report);
   process.on('SIGTERM', () => worker.close().then(() => process.exit()));
 }
 

@@ -16,6 +16,7 @@ class PrintJob
   include Sidekiq::Worker
   def perform(name)
     $stdout.write("#{name}\n")
+    sleep ENV["JOB_SECONDS"].to_f
   end
 end
 

@@ -1,0 +1,64 @@
+#!/usr/bin/python3
+"""Copies from a real Redis 6.2, which scripts/get-families.sh installs."""
+
+import os
+import sys
+import unittest
+
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+from diffing.contents import ask_all, pairs  # noqa: E402
+from live_copy.copy_test import FENCE_COMMAND, Pair, fill, is_fenced  # noqa: E402
+from testbed import Server  # noqa: E402
+from testbed.families import needs, release  # noqa: E402
+from testbed.live_copy import assert_equal_data, fill_large_keys, pipeline, run_copy  # noqa: E402
+
+SCRIPT = ("EVAL", "return redis.call('INCR', KEYS[1])", 1, "counter")
+
+
+@needs("redis-6.2")
+class Redis6(Pair):
+    def setUp(self):
+        self.source = self.enterContext(release("redis-6.2").server())
+        self.target = self.enterContext(Server())
+        fill(self.source)
+
+    def test_all_types_and_a_late_consumer_group(self):
+        fill_large_keys(self.source)
+        fill_large_keys(self.source, "medium", 1000)
+        pipeline(self.source, (("SET", f"lease:{i}", i, "PX", 900_000 + i) for i in range(3000)))
+        copy = self.start("--fence").following()
+        for stream in ("large:stream", "medium:stream"):
+            self.source.ask("XGROUP", "CREATE", stream, "late", "$")
+        copy.cut_over().finish()
+        assert_equal_data([self.source], [self.target])
+        with self.target.connect() as client:
+            lags = [{group[b"name"]: group[b"lag"] for group in map(pairs, groups)}
+                    for groups in ask_all(client, [["XINFO", "GROUPS", f"{size}:stream"] for size in ("large", "medium")])]
+        self.assertEqual([each[b"late"] for each in lags], [0, 0])
+
+    def test_scripts_rule_out_the_fence(self):
+        self.source.ask(*SCRIPT)
+        self.source.ask("CONFIG", "RESETSTAT")
+        self.assertRegex(self.refusal("--fence"), "has run scripts.*omit --fence")
+        copy = self.start().following()
+        self.source.ask(*SCRIPT)
+        self.finish(copy)
+
+    def test_a_script_during_the_cutover_lifts_the_fence(self):
+        source = self.intercept(self.source, (FENCE_COMMAND, lambda: self.source.ask(*SCRIPT)))
+        self.assertIn("has run scripts", run_copy(source, self.target, "--fence", status=1))
+        self.assertFalse(is_fenced(self.source))
+
+    def test_a_script_before_the_exit_fails_the_copy(self):
+        self.target.ask("CONFIG", "SET", "save", "3600 1")
+        target = self.intercept(self.target, (b"BGSAVE", lambda: self.source.ask(*SCRIPT)))
+        self.assertIn("has run a script since the cutover", run_copy(self.source, target, "--fence", status=1))
+
+    def test_it_cannot_be_a_target(self):
+        self.source.ask("FLUSHALL")
+        self.assertIn("must be Redis 7.0 or later", run_copy(self.target, self.source, status=1))
+
+
+if __name__ == "__main__":
+    unittest.main()
