@@ -189,7 +189,7 @@ deep_queues() {
 deep_copy() {
   build release skein-server
   scripts/get-families.sh redis-6.2 redis-8.8 valkey-9.1
-  run_unskipped live_copy/redis_6_test.py
+  run_unskipped live_copy/peers_test.py
   run_unskipped live_copy/plan_test.py ManagedServices
   SKEIN_WRITES=1500 /usr/bin/python3 tests/integration/live_copy/announced_test.py
   /usr/bin/python3 tests/integration/live_copy/omitted_rules.py

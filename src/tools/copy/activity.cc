@@ -13,17 +13,20 @@
 namespace skein::copy {
 
 void CommandActivity::observe(const CallCounts& counts, MonoTime now) {
-  for (const auto& count : counts) commands_.try_emplace(count.first);
-  for (auto& [name, quiet] : commands_) {
+  for (const auto& [name, count] : counts)
+    commands_.try_emplace(name, Command{.first_count = has_observed_ ? 0 : count});
+  has_observed_ = true;
+  for (auto& [name, command] : commands_) {
     const auto found = counts.find(name);
-    quiet.observe(found != counts.end() ? found->second : 0, false, now);
+    command.count = found != counts.end() ? found->second : 0;
+    command.quiet.observe(command.count, false, now);
   }
 }
 
-std::vector<std::string> CommandActivity::list_recent(milliseconds time) const {
+std::vector<std::string> CommandActivity::list(milliseconds time, bool only_seen) const {
   std::vector<std::string> names;
-  for (const auto& [name, quiet] : commands_) {
-    if (quiet.has_lasted(time)) continue;
+  for (const auto& [name, command] : commands_) {
+    if (command.quiet.has_lasted(time) || (only_seen && command.count == command.first_count)) continue;
     std::ranges::replace(names.emplace_back(to_upper(name)), '|', ' ');
   }
   return names;
@@ -62,7 +65,7 @@ std::string WriterSigns::take_description() {
   forget_names();
   std::vector<std::string> sentences;
   if (!keys.empty()) sentences.push_back("These keys keep changing: " + list_some(keys));
-  if (const auto commands = commands_.list_recent(kQuietTime); !commands.empty())
+  if (const auto commands = commands_.list_seen_running(kQuietTime); !commands.empty())
     sentences.push_back("These write commands keep running: " + list_some(commands, 10));
   return fmt::format("{}", fmt::join(sentences, ". "));
 }

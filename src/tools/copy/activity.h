@@ -20,10 +20,22 @@ class CommandActivity {
   // A counter that is above 0 when it is first seen counts as changed, because its last change is unknown.
   void observe(const CallCounts& counts, MonoTime now);
   // Returns the commands, in upper case, whose counters have changed within `time` of the last observation.
-  [[nodiscard]] std::vector<std::string> list_recent(milliseconds time) const;
+  [[nodiscard]] std::vector<std::string> list_recent(milliseconds time) const { return list(time, false); }
+  // The same without the commands that have not run since the first observation.
+  [[nodiscard]] std::vector<std::string> list_seen_running(milliseconds time) const {
+    return list(time, true);
+  }
 
  private:
-  std::map<std::string, QuietTime> commands_;
+  [[nodiscard]] std::vector<std::string> list(milliseconds time, bool only_seen) const;
+
+  struct Command {
+    QuietTime quiet{};
+    std::uint64_t first_count = 0;
+    std::uint64_t count = 0;
+  };
+  std::map<std::string, Command> commands_;
+  bool has_observed_ = false;
 };
 
 // Decides when the writers have stopped, for a cutover without a fence.

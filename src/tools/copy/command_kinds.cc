@@ -42,7 +42,7 @@ void CommandKinds::learn(const std::string& name, const Reply& reply) {
     const std::vector<Reply>& flags = reply.parts[0].parts[kFlags].parts;
     return std::ranges::find(flags, wanted, &Reply::text) != flags.end();
   };
-  kind = {.is_write = has("write"), .is_blocking = has("blocking")};
+  kind = {.is_write = has("write"), .is_blocking = has("blocking"), .is_foreign = true};
 }
 
 CommandKind CommandKinds::operator[](const std::string& name) const {

@@ -14,6 +14,7 @@ struct CommandKind {
   bool is_write = true;
   bool is_blocking = false;
   bool has_several_keys = false;
+  bool is_foreign = false;  // This program lacks the command.
 };
 
 class CommandKinds {

@@ -112,8 +112,10 @@ void Console::enter(State state) {
   if (std::exchange(state_, state) == state) return;
   shown_at_ = read_boot_clock();
   print_line(describe());
-  if (state == State::kFollowing && !request_.is_pending() && is_interactive())
-    print_to_terminal("To cut over, type cutover and press Enter");
+  if (state != State::kFollowing || request_.is_pending() || !is_interactive()) return;
+  print_to_terminal("To cut over, type cutover and press Enter");
+  // The progress needs a line of its own before the operator begins to type.
+  if (is_terminal_) show_above_input(describe());
 }
 
 void Console::warn_once(const std::string& text) {

@@ -52,8 +52,9 @@ class Planner {
 
   Result<Plan> run() {
     // The clients are listed before the fence opens its connections.
-    for (const auto step : {&Planner::check_requirements, &Planner::compare_ends, &Planner::list_clients,
-                            &Planner::check_data, &Planner::check_types, &Planner::check_fence}) {
+    for (const auto step :
+         {&Planner::check_requirements, &Planner::compare_ends, &Planner::list_clients, &Planner::check_data,
+          &Planner::check_foreign_types, &Planner::check_types, &Planner::check_fence}) {
       if (auto done = collect((this->*step)()); !done) return done.error();
     }
     describe_method();
@@ -175,7 +176,8 @@ class Planner {
         fmt::format("the target's maxmemory, which leaves {} for keys", show_bytes(sum));
     switch (decide_fit(survey_.bytes, survey_.least_bytes, shards)) {
       case Fit::kNoLimit:
-        return plan_.add(Topic::kMemory, "the keys fit, because the target has no maxmemory");
+        return plan_.add(Topic::kMemory,
+                         "the target has no maxmemory, so the keys fit if its hosts have that much memory");
       case Fit::kFits: return plan_.add(Topic::kMemory, "the keys fit " + limit);
       case Fit::kMayNotFit:
         return plan_.add(Topic::kMemory,
@@ -186,6 +188,21 @@ class Planner {
             "the keys need at least {}, and do not fit {}. Raise it, or leave keys behind with --exclude",
             show_bytes(survey_.least_bytes), limit));
     }
+  }
+
+  // Looking up the type of each key takes long, so this happens only if a command may have created such a
+  // key.
+  Result<void> check_foreign_types() {
+    const auto is_foreign_write = [&](const std::string& name) {
+      return context_.kinds[name].is_foreign && context_.kinds[name].is_write;
+    };
+    if (source_.count_calls(is_foreign_write) == 0) return {};
+    const auto key = find_foreign_key(survey_job());
+    if (!key) return key.error();
+    if (!key->empty())
+      plan_.add_obstacle(*key +
+                         ", which cannot be copied. Delete such keys, or leave them behind with --exclude");
+    return {};
   }
 
   // Looks for values that the target cannot store.

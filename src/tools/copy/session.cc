@@ -233,7 +233,7 @@ Result<bool> Session::hold_cutover(const std::function<bool()>& is_met,
     }
     if (auto followed = follow(); !followed) return followed.error();
     auto waits = keep_waiting(cause, began_at);
-    if (!waits && shown.empty()) print_line(describe());
+    if (const std::string text = !waits && shown.empty() ? describe() : ""; !text.empty()) print_line(text);
     if (!waits || !*waits) return waits;
   }
   return true;
@@ -252,8 +252,14 @@ Result<bool> Session::await_workers() {
   print_line(fmt::format(
       "Waiting until the source has shown no sign of job workers for {} s. Stop the workers, because the cutover would lose or repeat their running jobs. {} to end this wait",
       WorkerSigns::kQuietTime.count(), console.is_interactive() ? "Type force" : "Send another SIGUSR1"));
-  return hold_cutover([&] { return have_workers_stopped(); }, [&] { return context_.workers.describe(); },
-                      "the workers have not stopped");
+  context_.writers.forget_names();
+  // If keys stay behind, the pops count only while selected keys change.
+  const auto describe = [&] {
+    const std::string workers = context_.workers.describe();
+    const std::string keys = watches_keys() ? context_.writers.take_description() : "";
+    return workers + (workers.empty() || keys.empty() ? "" : ". ") + keys;
+  };
+  return hold_cutover([&] { return have_workers_stopped(); }, describe, "the workers have not stopped");
 }
 
 Result<bool> Session::await_writers() {

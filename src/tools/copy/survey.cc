@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
+#include <skein/base/builtin_modules.h>
 #include <skein/base/text.h>
 
 namespace skein::copy {
@@ -173,6 +176,37 @@ Result<std::optional<std::string>> find_key_of_type(const SurveyJob& job, std::s
       };
       if (auto scanned = scan_keys(call, [&] { return found ? 0 : job.source.batch_size(); }, take); !scanned)
         return scanned.error();
+    }
+  }
+  return found;
+}
+
+Result<std::string> find_foreign_key(const SurveyJob& job) {
+  constexpr std::string_view kBasicTypes[] = {"none", "string", "list", "set", "zset", "hash", "stream"};
+  std::string found;
+  for (SourceNode& node : job.source.nodes()) {
+    for (const int db : job.source.databases()) {
+      const auto take = [&](const std::vector<std::string>& keys) -> Result<void> {
+        std::vector<BlockingClient::Words> commands;
+        for (const std::string& key : keys) {
+          if (job.context.selection.has_key(key) && job.source.is_owner(node, key))
+            commands.push_back({"TYPE", key});
+        }
+        const auto types = node.ask(db, commands);
+        if (!types) return types.error();
+        for (std::size_t i = 0; i < commands.size(); ++i) {
+          const std::string& type = (*types)[i].text;
+          if (!std::ranges::contains(kBasicTypes, type) &&
+              !std::ranges::contains(kBuiltinModules, type, &BuiltinModule::type_name))
+            found = fmt::format("the key {} in database {} has the type {}", show_key(commands[i][1]), db,
+                                show_key(type));
+        }
+        return job.pace(commands.size());
+      };
+      const auto scanned =
+          scan_keys([&](const BlockingClient::Words& command) { return node.call(db, command); },
+                    [&] { return found.empty() ? job.source.batch_size() : 0; }, take);
+      if (!scanned) return scanned.error();
     }
   }
   return found;

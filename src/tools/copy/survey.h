@@ -28,5 +28,8 @@ struct SurveyJob {
 // Returns a selected key of this type, or nullopt. It may have to scan all keys.
 [[nodiscard]] Result<std::optional<std::string>> find_key_of_type(const SurveyJob& job,
                                                                   std::string_view type);
+// Describes a selected key whose type this program cannot read, or returns an empty string. It may have to
+// look up all keys.
+[[nodiscard]] Result<std::string> find_foreign_key(const SurveyJob& job);
 
 }  // namespace skein::copy

@@ -144,7 +144,6 @@ class ManagedServices(Pair):
         source = load_balancer(itertools.repeat(self.source), lambda data: dumped.update(re.findall(rb"DUMP\r\n\$\d+\r\n(\S+)", data)))
         copy = self.start(source=self.enterContext(source)).following()
         pipeline(self.source, [("DEL", "key:1"), ("HSET", "hash", "f", 1), ("SADD", "set", 1)])
-        copy.cut_over().wait_for("Stop the workers")
         output = self.finish(copy)
         for text in ("Not checked: notify-keyspace-events", "Not checked: the users", "may miss busy job workers", "estimated from lengths"):
             self.assertIn(text, output)

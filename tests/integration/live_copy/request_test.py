@@ -39,7 +39,7 @@ class Waits(Pair):
 class Terminal(Pair):
     def test_the_operator_types_cutover(self):
         copy = self.enterContext(TerminalCopy(self.source, self.target, "--fence"))
-        copy.wait_for("type cutover")
+        copy.wait_for("type cutover.*state=following[^\n]*\n")
         copy.type("cut").wait_for(r"\ncut.*\x1b\[A.*\x1b\[A")
         self.assertEqual(copy.lines[-1], "cut")
         copy.type("over\n").finish()

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Copies from a real Redis 6.2, which scripts/get-families.sh installs."""
+"""Copies from a real Redis 6.2, and from a Redis 8.8 with a type that Skein lacks, which scripts/get-families.sh installs."""
 
 import os
 import sys
@@ -58,6 +58,16 @@ class Redis6(Pair):
     def test_it_cannot_be_a_target(self):
         self.source.ask("FLUSHALL")
         self.assertIn("must be Redis 7.0 or later", run_copy(self.target, self.source, status=1))
+
+
+@needs("redis-8.8")
+class Redis8(unittest.TestCase):
+    def test_the_plan_finds_a_vector_set(self):
+        with release("redis-8.8").server() as source, Server() as target:
+            pipeline(source, [("VADD", "vectors", "VALUES", 2, 1, 0, "a"), ("SET", "key", 1)])
+            self.assertRegex(run_copy(source, target, status=1), '"vectors" in database 0 has the type "vectorset".*Nothing was written')
+            run_copy(source, target, "--exclude", "vectors")
+            self.assertEqual(target.ask("DBSIZE"), 1)
 
 
 if __name__ == "__main__":
