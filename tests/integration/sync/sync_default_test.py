@@ -23,6 +23,7 @@ class DefaultTest(SyncTest):
 
     def add_replica(self, binary=None, **options):
         """Adds a second replica to the shard, and waits for its first sync."""
+        self.cluster.options["cluster_failback"] = None  # Redis lacks this directive.
         replica = self.cluster.launch(binary)
         replica.wait_ready()
         for name, value in options.items():
@@ -43,16 +44,12 @@ class DefaultTest(SyncTest):
 
 
 class Guarantee(DefaultTest):
-    def test_a_write_waits_for_the_replica_and_survives_the_primary(self):
+    def test_a_crashed_primary_is_replaced_before_the_node_timeout_without_a_lost_write(self):
         self.start(voters=2)
-        pause(*self.voters, self.replica)  # Without the voters, the primary cannot remove the replica.
-        client = self.send("SET key 1")
-        self.assert_held(client)
-        resume(self.replica, *self.voters)
-        self.assertEqual(OK, client.read_reply())
-        self.wait_in_sync()
-        self.primary.kill()
-        wait_reply(self.replica, "INCR key", b":2")
+        with self.counting():
+            self.wait_in_sync()
+            self.primary.kill()
+            wait_info(self.replica, role="master", sync_possible_losses=0)
 
     def test_the_last_replica_on_another_host_is_removed_without_a_question_to_the_third(self):
         self.start(voters=2)
@@ -61,15 +58,18 @@ class Guarantee(DefaultTest):
         wait_info(self.primary, sync_guarantee="holds")
         pause(self.replica, self.voters[1])  # With `yes`, the write would wait for the third host's answer.
         self.assertEqual(OK, request(self.primary, "SET", "key", 1))
+        self.assertEqual("replica-out", self.primary.info()["sync_guarantee"])
         resume(self.replica, self.voters[1])
         self.wait_in_sync()
 
     def test_turning_on_needs_no_full_sync_of_a_replica_that_lags_by_more_than_the_backlog(self):
         self.launch([None] * 2, repl_backlog_size="16kb")
-        self.servers[0].ask("CONFIG", "SET", "sync-replication", "no")
+        for server, value in zip(self.servers, ("no", "yes")):
+            server.ask("CONFIG", "SET", "sync-replication", value)
         self.form()
         wait_until(lambda: link_is_up(self.replica), 30, "the replica to sync")
-        wait_info(self.replica, sync_guarantee="off")
+        wait_info(self.replica, sync_guarantee="turned-off")
+        self.primary.ask("WAIT", 1, 0)
         pause(self.replica)
         for number in range(30):
             self.primary.ask("SET", number, "x" * 1_000_000)
@@ -114,6 +114,7 @@ class UnsuitableReplicas(DefaultTest):
         self.primary.kill()
         self.replica.kill()
         self.replica.binary = reference_binary()
+        del self.replica.options["cluster-failback"]
         self.replica.start()
         self.primary.start()
         wait_reply(self.primary, "INCR key", b":2")
