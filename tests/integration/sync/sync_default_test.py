@@ -63,21 +63,19 @@ class Guarantee(DefaultTest):
         self.wait_in_sync()
 
     def test_turning_on_needs_no_full_sync_of_a_replica_that_lags_by_more_than_the_backlog(self):
-        self.launch([None] * 2, repl_backlog_size="16kb")
-        for server, value in zip(self.servers, ("no", "yes")):
-            server.ask("CONFIG", "SET", "sync-replication", value)
+        self.launch([None] * 2)
+        self.servers[0].ask("CONFIG", "SET", "sync-replication", "no")
         self.form()
-        wait_until(lambda: link_is_up(self.replica), 30, "the replica to sync")
-        wait_info(self.replica, sync_guarantee="turned-off")
-        self.primary.ask("WAIT", 1, 0)
+        wait_info(self.replica, master_link_status="up", sync_guarantee="turned-off")
+        self.primary.ask("SET", "key", 1)
         pause(self.replica)
         for number in range(30):
             self.primary.ask("SET", number, "x" * 1_000_000)
-        self.primary.ask("CONFIG", "SET", "sync-replication", "yes")
-        wait_info(self.primary, connected_slaves=0)
-        self.primary.ask("SET", "key", "x" * 1_000_000)
-        resume(self.replica)
-        self.wait_in_sync()
+        self.primary.ask("CONFIG", "SET", "sync-replication", "auto")
+        wait_info(self.primary, sync_replication_state="pending")
+        with self.counting():
+            resume(self.replica)
+            self.wait_in_sync()
         self.assertEqual("1", self.primary.info()["sync_full"])
 
 

@@ -31,7 +31,9 @@ ShardPeers ShardWatch::peers() const {
   ShardPeers found;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     if (!is_peer(index)) return;
-    if (uses_.records.is_synchronous() && !uses_.policy.find_unsuitability(index)) {
+    const bool never_joins = node.flags.has(NodeFlag::kNoFailover) && uses_.policy.find_unsuitability(index);
+    if (uses_.policy.is_preparing()) ++found.absent;
+    if (uses_.records.is_synchronous() && !never_joins) {
       ++found.count;
       if (is_absent(index)) ++found.absent;
     }

@@ -50,7 +50,8 @@ bool SyncPolicy::is_far(NodeIndex index) const {
 }
 
 bool SyncPolicy::needs_measurement(NodeIndex index) const {
-  if (!is_automatic_ || topology_.node(index).primary != kSelf || is_near(index)) return false;
+  if (!is_automatic_ || topology_.node(index).primary != kSelf) return false;
+  if (is_near(index)) return preparation_ && is_awaited(index);
   const insync::AutoReport& report = peer(index).automatic;
   return report.is_auto && report.is_streaming && (!is_far(index) || shared_.ticks % kTicksPerFarPing == 0);
 }
@@ -58,6 +59,7 @@ bool SyncPolicy::needs_measurement(NodeIndex index) const {
 void SyncPolicy::update() {
   is_automatic_ = decide_automatic();
   objection_ = is_automatic_ && self().is_primary() ? find_objection() : std::nullopt;
+  update_preparation();
 }
 
 // A node with `no` follows the rules too if another node of its shard has `auto`, because the shard can fail
@@ -126,14 +128,35 @@ NodeIndex SyncPolicy::find_unanswered_node() const {
   return found;
 }
 
-// Turning on changes the replication ID, which would restart a full sync.
+bool SyncPolicy::is_ready_to_join(NodeIndex replica) const {
+  return peer(replica).automatic.is_streaming && may_join(replica) &&
+         !conditions_.is_unreachable(topology_.node(replica).id);
+}
+
+// Turning on changes the replication ID and ends the replication links. That would restart a full sync, and a
+// lagging replica would need one for the bytes in its socket. The server therefore first keeps the stream,
+// until the replicas have reached the part that it keeps.
+void SyncPolicy::update_preparation() {
+  const bool is_due = is_automatic_ && settings_.sync_replication == SyncMode::kAuto && self().is_primary() &&
+                      !uses_.records.is_synchronous() && !objection_ && data_.replicas_syncing == 0 &&
+                      std::ranges::any_of(topology_.replicas_of(kSelf),
+                                          [&](NodeIndex index) { return is_ready_to_join(index); }) &&
+                      find_unanswered_node().is_none();
+  if (!is_due) return preparation_.reset();
+  if (!preparation_) preparation_ = Preparation{.first_tick = shared_.ticks};
+  // The server reports its offset at each tick.
+  if (!preparation_->kept_from && shared_.ticks > preparation_->first_tick)
+    preparation_->kept_from = data_.offset;
+}
+
+bool SyncPolicy::is_awaited(NodeIndex replica) const {
+  return is_ready_to_join(replica) && preparation_->kept_from > health_.at(replica).offset;
+}
+
 bool SyncPolicy::may_start() const {
-  if (objection_ || data_.replicas_syncing > 0) return false;
-  const bool has_synced_replica = std::ranges::any_of(topology_.replicas_of(kSelf), [&](NodeIndex index) {
-    return peer(index).automatic.is_streaming && may_join(index) &&
-           !conditions_.is_unreachable(topology_.node(index).id);
-  });
-  return has_synced_replica && find_unanswered_node().is_none();
+  return preparation_ && preparation_->kept_from &&
+         std::ranges::none_of(topology_.replicas_of(kSelf),
+                              [&](NodeIndex index) { return is_awaited(index); });
 }
 
 bool SyncPolicy::is_turning_off() const {

@@ -40,11 +40,13 @@ class SyncPolicy final : public Part {
   [[nodiscard]] NodeIndex find_unanswered_node() const;
   // Returns whether this primary of an automatic shard may turn synchronous replication on.
   [[nodiscard]] bool may_start() const;
+  // Returns whether the shard is about to turn on, so that the server must keep the replication stream.
+  [[nodiscard]] bool is_preparing() const { return preparation_.has_value(); }
   // Returns whether a node objects, and most voters may still refuse a candidate that no record has chosen.
   [[nodiscard]] bool is_turning_off() const;
 
   [[nodiscard]] insync::AutoReport report_for(NodeIndex to) const;
-  // Returns whether the node is a replica of this one whose round trip should be measured now.
+  // Returns whether the node is a replica of this one whose round trip or offset is needed now.
   [[nodiscard]] bool needs_measurement(NodeIndex index) const;
 
  private:
@@ -52,11 +54,19 @@ class SyncPolicy final : public Part {
   [[nodiscard]] bool is_near(NodeIndex index) const;
   [[nodiscard]] bool is_far(NodeIndex index) const;
   [[nodiscard]] bool decide_automatic() const;
+  [[nodiscard]] bool is_ready_to_join(NodeIndex replica) const;
+  [[nodiscard]] bool is_awaited(NodeIndex replica) const;
+  void update_preparation();
   [[nodiscard]] std::optional<insync::GuaranteeStatus> find_objection() const;
 
   const Uses uses_;
   bool is_automatic_ = false;
   std::optional<insync::GuaranteeStatus> objection_;
+  struct Preparation {
+    std::uint64_t first_tick = 0;
+    std::optional<ReplOffset> kept_from;  // The server has the stream from this offset on.
+  };
+  std::optional<Preparation> preparation_;
 };
 
 }  // namespace skein::member
