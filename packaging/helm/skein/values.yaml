@@ -97,13 +97,21 @@ jobResources:
 
 # The client Service, which lists only ready pods.
 service:
+  # With mode single, LoadBalancer and NodePort serve clients outside Kubernetes.
   type: ClusterIP
+  # The networks that may use a LoadBalancer, such as 192.0.2.0/24. The default is all.
+  loadBalancerSourceRanges: []
+  # Cluster, which is the default, or Local, which keeps the clients' addresses for a network policy.
+  externalTrafficPolicy: ""
+  # The port on the workers. With 0, Kubernetes chooses one.
+  nodePort: 0
   annotations: {}
 
 # For a group: the Service <name>-primary, which leads through HAProxy to the primary, for clients without Sentinel support.
 primaryService:
   enabled: false
   image:
+    # Without global.imageRegistry, this name stands for docker.io/library/haproxy.
     repository: haproxy
     tag: "3.0"
     digest: ""
@@ -112,8 +120,12 @@ primaryService:
   resources:
     requests: {cpu: 100m, memory: 128Mi}
     limits: {memory: 512Mi}
-  # LoadBalancer and NodePort serve clients outside Kubernetes.
+  podAnnotations: {}
+  # These values are as in `service`. LoadBalancer and NodePort serve clients outside Kubernetes.
   type: ClusterIP
+  loadBalancerSourceRanges: []
+  externalTrafficPolicy: ""
+  nodePort: 0
   annotations: {}
 
 networkPolicy:

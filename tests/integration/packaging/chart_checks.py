@@ -6,19 +6,24 @@ import itertools
 import os
 import re
 import shutil
+import socketserver
+import struct
 import subprocess
 import sys
 import tempfile
+import threading
 import unittest
 
 import yaml
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Server, server_binary  # noqa: E402
+from testbed import Connection, Server, free_port, server_binary, wait_until  # noqa: E402
 from testbed.charts import CHART, released_chart  # noqa: E402
+from testbed.metrics_port import open_metrics_port  # noqa: E402
 from testbed.packages import debian_packages  # noqa: E402
 from testbed.production import safety_settings  # noqa: E402
+from testbed.resp import Closed  # noqa: E402
 from testbed.servers import REPOSITORY  # noqa: E402
 
 EVERYTHING = "tls.enabled=true,backup.enabled=true,backup.claimName=b,alerts.enabled=true,serviceMonitor.enabled=true,networkPolicy.enabled=true"
@@ -152,6 +157,27 @@ class Chart(unittest.TestCase):
         self.assertEqual(proxy, pod(render(f"{PROXY},image.tag=v,auth.password=a,config.hz=20"), "Deployment-primary"))
         self.assertNotEqual(proxy, pod(render(f"{PROXY},config.maxclients=70"), "Deployment-primary"))
         self.assertEqual([], [name for name in render(f"mode=group,{EVERYTHING}") if name.endswith("-primary")])
+
+    def test_the_default_proxy_image_names_its_registry(self):
+        for settings, expected in {
+            "": "docker.io/library/haproxy", "global.imageRegistry=m.test": "m.test/haproxy", "primaryService.image.repository=mine": "mine",
+            "global.imageRegistry=m.test,primaryService.image.repository=r.test/haproxy": "r.test/haproxy",
+        }.items():
+            self.assertEqual(f"{expected}:v", container(render(f"{PROXY},primaryService.image.tag=v,{settings}"), "Deployment-primary")["image"])
+
+    def test_both_services_can_be_exposed_to_selected_networks(self):
+        exposure = {"type": "LoadBalancer", "externalTrafficPolicy": "Local", "loadBalancerSourceRanges": ["192.0.2.0/24", "2001:db8::/32"]}
+        for mode, value, name in (PROXY, "primaryService", "Service-primary"), ("mode=single", "service", "Service-client"):
+            default = render(mode)[name]["spec"]
+            self.assertEqual(({"type", "selector", "ports"}, [{"name": "redis", "port": 6379}]), (default.keys(), default["ports"]))
+            self.assertEqual(default | exposure | {"ports": [{"name": "redis", "port": 6379, "nodePort": 30379}]},
+                             render(mode, yaml.safe_dump({value: exposure | {"nodePort": 30379}}))[name]["spec"])
+
+    def test_the_proxy_has_its_own_pod_annotations(self):
+        default = pod(render(PROXY), "Deployment-primary")["metadata"]["annotations"]
+        objects = render(PROXY, "{podAnnotations: {server: a}, primaryService: {podAnnotations: {mesh: 'false', checksum/config: b}}}")
+        self.assertEqual(default | {"mesh": "false"}, pod(objects, "Deployment-primary")["metadata"]["annotations"])
+        self.assertNotIn("mesh", pod(objects)["metadata"]["annotations"])
 
     def test_the_certificate_of_a_group_has_the_proxy_and_extra_names(self):
         secret = render("mode=group,tls.enabled=true,tls.extraNames={redis.example.test,192.0.2.1}")["Secret-tls"]
@@ -295,12 +321,84 @@ class Chart(unittest.TestCase):
             "fullnameOverride=" + "x" * 46: "at most 45", "primaryService.enabled=true": "needs mode=group",
             "mode=single,primaryService.enabled=true": "needs mode=group", f"{PROXY},primaryService.replicas=0": "replicas",
             "image.digest=abc": "digest", "tls.extraNames={a}": "needs tls.enabled", "extraVolumes[0].name=data": "the chart uses it",
+            f"{PROXY},primaryService.nodePort=30379": "primaryService.nodePort needs primaryService.type=NodePort",
+            "mode=single,service.externalTrafficPolicy=Local": "service.externalTrafficPolicy needs service.type=NodePort",
+            "mode=single,service.type=NodePort,service.loadBalancerSourceRanges={192.0.2.0/24}": "needs service.type=LoadBalancer",
+            f"{PROXY},primaryService.type=LoadBalancer,primaryService.loadBalancerSourceRanges={{192.0.2.1}}": "loadBalancerSourceRanges.*pattern",
+            f"{PROXY},primaryService.type=NodePort,primaryService.externalTrafficPolicy=local": "externalTrafficPolicy.*one of",
+            f"{PROXY},primaryService.type=NodePort,primaryService.nodePort=70000": "nodePort.*maximum",
+            "primaryService.podAnnotations.a=1": "podAnnotations.*string",
             "dnsCacheSeconds=null": "missing.*dnsCacheSeconds", f"{PROXY},primaryService.image=null": "missing.*image",
         }.items():
             with self.subTest(settings):
                 done = template(settings)
                 self.assertEqual(1, done.returncode)
                 self.assertRegex(done.stderr, reason)
+
+
+class NameServer(socketserver.UDPServer):
+    """Resolves the first pod's name to 127.0.0.1. During an outage, it sends the error `code`, or nothing if that is None."""
+
+    def __init__(self, code):
+        super().__init__(("127.0.0.1", 0), None)
+        self.code, self.has_outage = code, False
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def finish_request(self, request, client_address):
+        query, _ = request
+        question = query[12:query.index(0, 12) + 5]
+        code = self.code if self.has_outage else 0 if b"cart-skein-0" in question else 3
+        is_answered = code == 0 and question[-3] == 1  # The query is for an IPv4 address.
+        answer = struct.pack(">3HIH4B", 0xc00c, 1, 1, 5, 4, 127, 0, 0, 1) if is_answered else b""
+        if code is not None:
+            self.socket.sendto(query[:2] + struct.pack(">5H", 0x8580 | code, 1, is_answered, 0, 0) + question + answer, client_address)
+
+
+class RunningProxy(unittest.TestCase):
+    """Runs Debian's HAProxy with the chart's configuration, on local ports and in front of one server."""
+
+    def setUp(self):
+        debian_packages("haproxy")
+        server = self.enterContext(Server())
+        self.config = render(f"{PROXY},config.maxclients=70")["ConfigMap-primary"]["data"]["haproxy.cfg"]
+        self.config = self.config.replace("local:6379", f"local:{server.port}").replace("port 9121", f"port {open_metrics_port(server)}")
+
+    def start(self, config, code=None):
+        """Returns the proxy's name server and its port."""
+        dns, port = self.enterContext(NameServer(code)), free_port()
+        self.addCleanup(dns.shutdown)
+        file = self.enterContext(tempfile.NamedTemporaryFile("w"))
+        print(config.replace("parse-resolv-conf", f"nameserver test 127.0.0.1:{dns.server_address[1]}").replace(":8404", f":{free_port()}")
+              .replace('"${POD_IP}:6379"', f"127.0.0.1:{port}").replace("bind 127.0.0.1:6379", ""), file=file, flush=True)
+        proxy = self.enterContext(subprocess.Popen(["/usr/sbin/haproxy", "-q", "-db", "-f", file.name], env={"POD_IP": "127.0.0.1"}))
+        self.addCleanup(proxy.kill)
+        wait_until(lambda: self.serves(port), 30, "the proxy to find the server")
+        return dns, port
+
+    def serves(self, port):
+        try:
+            with Connection(port) as client:
+                return client.ask("PING") == b"PONG"
+        except (OSError, Closed):
+            return False
+
+    def test_it_keeps_serving_during_a_dns_outage(self):
+        codes = {"timeout": None, "refused": 5, "other": 2}
+        proxies = {kind: self.start(self.config, code) for kind, code in codes.items()}
+        clients = {kind: self.enterContext(Connection(port)) for kind, (_, port) in proxies.items()}
+        # The outage lasts until proxies with a little more than HAProxy's default of 30 s have given up.
+        controls = [self.start(re.sub(rf"hold {kind} .*", f"hold {kind} 35s", self.config), code) for kind, code in codes.items()]
+        for dns, _ in *proxies.values(), *controls:
+            dns.has_outage = True
+        wait_until(lambda: not any(self.serves(port) for _, port in controls), 90, "the proxies with a short hold time to drop the server")
+        for kind, (_, port) in proxies.items():
+            self.assertEqual((True, b"PONG"), (self.serves(port), clients[kind].ask("PING")), kind)
+
+    def test_it_sends_keepalives_to_an_idle_client(self):
+        _, port = self.start(self.config)
+        with Connection(port) as client:
+            client.ask("PING")
+            wait_until(lambda: re.search(r"keepalive,(\d+sec|1min),", run("ss", "-Htno", f"sport = :{port}").stdout), 10, "a keepalive timer")
 
 
 if __name__ == "__main__":

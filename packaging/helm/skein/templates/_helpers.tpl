@@ -98,6 +98,21 @@ securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
 {{- end }}
 {{- end }}
 
+{{/* The fields of a Service that say who can reach it. Takes `service` or `primaryService`, as does the next template. */}}
+{{- define "skein.exposure" }}
+  type: {{ .type }}
+  {{- with .externalTrafficPolicy }}
+  externalTrafficPolicy: {{ . }}
+  {{- end }}
+  {{- with .loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{ toJson . }}
+  {{- end }}
+{{- end }}
+
+{{- define "skein.servicePort" -}}
+{name: redis, port: 6379{{ with .nodePort }}, nodePort: {{ int . }}{{ end }}}
+{{- end }}
+
 {{/* The constraint that spreads pods over the workers, as a list item. Takes the root context and the pods' selector. */}}
 {{- define "skein.workerSpread" -}}
 - maxSkew: 1

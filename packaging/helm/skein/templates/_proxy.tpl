@@ -14,6 +14,10 @@ global
 resolvers dns
     parse-resolv-conf
     hold valid 1s
+    # By default, HAProxy would drop the addresses that it knows after 30 s without a working DNS server.
+    hold timeout 1d
+    hold refused 1d
+    hold other 1d
 # The probes do not depend on a primary, because every failover would otherwise empty the Service.
 frontend probes
     bind "${POD_IP}:8404"
@@ -32,6 +36,9 @@ listen skein
     timeout check 1s
     timeout client 1h
     timeout server 1h
+    # Keepalives detect a vanished client, and keep a load balancer from dropping an idle one. Linux would wait two hours.
+    option clitcpka
+    clitcpka-idle 60s
     option httpchk GET /primary
     default-server check port 9121 inter 250ms fall 2 rise 1 on-marked-down shutdown-sessions resolvers dns init-addr none
     {{- if .Values.tls.enabled }}

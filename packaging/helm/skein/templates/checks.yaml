@@ -20,6 +20,16 @@
 {{- if and (ne .Values.mode "single") (ne .Values.service.type "ClusterIP") }}
   {{- fail "service.type must be ClusterIP unless mode is single, because clients are sent to the addresses of pods. For a group, see primaryService" }}
 {{- end }}
+{{- range $value, $service := pick .Values "service" "primaryService" }}
+  {{- if and $service.loadBalancerSourceRanges (ne $service.type "LoadBalancer") }}
+    {{- fail (printf "%s.loadBalancerSourceRanges needs %s.type=LoadBalancer" $value $value) }}
+  {{- end }}
+  {{- range $field := list "externalTrafficPolicy" "nodePort" }}
+    {{- if and (get $service $field) (eq $service.type "ClusterIP") }}
+      {{- fail (printf "%s.%s needs %s.type=NodePort or LoadBalancer" $value $field $value) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
 {{- if and (ne .Values.mode "group") .Values.primaryService.enabled }}
   {{- fail "primaryService.enabled needs mode=group. A single server already has one address, and a cluster has several primaries" }}
 {{- end }}

@@ -1,16 +1,21 @@
 {{- /* One address that leads to a group's primary, for clients without Sentinel support. */}}
 {{- if .Values.primaryService.enabled }}
 {{- $values := .Values.primaryService }}
+{{- $image := deepCopy $values.image }}
+{{- /* CRI-O can refuse a name without a registry. The default value has none, so that global.imageRegistry applies to it. */}}
+{{- if and (eq $image.repository "haproxy") (not (.Values.global).imageRegistry) }}
+  {{- $_ := set $image "repository" "docker.io/library/haproxy" }}
+{{- end }}
 {{- $selector := include "skein.proxySelector" . -}}
 apiVersion: v1
 kind: Service
 metadata: {{- include "skein.metadata" (list . "-primary" (pick $values "annotations")) }}
 spec:
-  type: {{ $values.type }}
+  {{- include "skein.exposure" $values }}
   selector:
     {{ $selector }}
   ports:
-    - {name: redis, port: 6379}
+    - {{ include "skein.servicePort" $values }}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -40,8 +45,8 @@ spec:
   template:
     metadata:
       labels: {{- include "skein.labels" (list .Values.commonLabels (fromYaml $selector)) | nindent 8 }}
-      annotations:
-        checksum/config: {{ include "skein.proxyConfig" . | sha256sum | quote }}
+      {{- $checksum := dict "checksum/config" (include "skein.proxyConfig" . | sha256sum) }}
+      annotations: {{- merge $checksum ($values.podAnnotations | default dict) | toYaml | nindent 8 }}
     spec:
       {{- include "skein.pod" . | nindent 6 }}
       {{- with include "skein.serviceAccount" . }}{{ include "skein.accountFields" . | nindent 6 }}{{ end }}
@@ -52,7 +57,7 @@ spec:
       affinity: {{- include "skein.zoneAffinity" $selector | nindent 8 }}
       containers:
         - name: haproxy
-          {{- include "skein.container" (list . $values.image) | nindent 10 }}
+          {{- include "skein.container" (list . $image) | nindent 10 }}
           command: [haproxy, -W, -db, -f, /etc/haproxy/haproxy.cfg]
           env:
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}

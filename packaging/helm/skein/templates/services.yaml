@@ -19,11 +19,11 @@ apiVersion: v1
 kind: Service
 metadata: {{- include "skein.metadata" (list . "-client" (pick .Values.service "annotations")) }}
 spec:
-  type: {{ .Values.service.type }}
+  {{- include "skein.exposure" .Values.service }}
   selector:
     {{ include "skein.selector" . }}
   ports:
-    - {name: redis, port: 6379}
+    - {{ include "skein.servicePort" .Values.service }}
     {{- if eq .Values.mode "group" }}
     - {name: discovery, port: 26379}
     {{- end }}
