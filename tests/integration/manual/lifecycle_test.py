@@ -10,18 +10,21 @@ import os
 import pathlib
 import re
 import shlex
+import signal
 import subprocess
 import sys
 import tempfile
 import unittest
 import urllib.request
 
+import yaml
+
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import wait_until  # noqa: E402
 from testbed.counting_writer import CountingWriter, Endpoint, missing_writes  # noqa: E402
 from testbed.debian import Booted, Root, make_packages, run  # noqa: E402
-from testbed.manual import DOCS, indented_commands, quoted, script_of  # noqa: E402
+from testbed.manual import DOCS, indented_commands, prometheus_example_with_tls, quoted, script_of  # noqa: E402
 from testbed.namespaces import Namespaces  # noqa: E402
 from testbed.packages import debian_packages  # noqa: E402
 from testbed.resp import Closed, Connection  # noqa: E402
@@ -178,14 +181,18 @@ class Lifecycle:
 
     def monitor(self):
         self.on_all(indented_commands("monitoring", "Prometheus"))
-        config = re.search(r"```yaml\n(.*?)```", (DOCS / "guide/monitoring.md").read_text(), re.DOTALL)[1]
-        targets = [f"{self.network.address(number)}:{port + METRICS_OFFSET}" for number in range(1, HOSTS + 1) for port in (6379, 6380, 6381)]
-        (self.folder / "prometheus.yml").write_text("global: {scrape_interval: 2s}\n" + re.sub(r"targets: .*", f"targets: {targets}", config))
+        self.configure_prometheus(script_of("monitoring", "Prometheus", language="yaml"))
         run("cp", REPOSITORY / "conf/prometheus-alerts.yml", self.folder)
-        prometheus = self.enterContext(subprocess.Popen(["prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=data", "--log.level=error",
-                                                         "--web.listen-address=127.0.0.1:9090"], cwd=self.folder))
-        self.addCleanup(prometheus.kill)
+        self.prometheus = self.enterContext(subprocess.Popen(["prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=data", "--log.level=error",
+                                                              "--web.listen-address=127.0.0.1:9090"], cwd=self.folder))
+        self.addCleanup(self.prometheus.kill)
         self.assert_all_scraped()
+
+    def configure_prometheus(self, example):
+        config = yaml.safe_load(example)
+        targets = [f"{self.network.address(number)}:{port + METRICS_OFFSET}" for number in range(1, HOSTS + 1) for port in (6379, 6380, 6381)]
+        config["scrape_configs"][0] |= {"scrape_interval": "2s", "static_configs": [{"targets": targets}]}
+        (self.folder / "prometheus.yml").write_text(yaml.safe_dump(config))
 
     def assert_all_scraped(self):
         def scraped():
@@ -212,6 +219,9 @@ class Lifecycle:
             self.on_all(function + step)
             self.assert_no_loss()
         self.assert_no_plaintext()
+        run("cp", self.identity.trusted, self.folder / "ca.crt")
+        self.configure_prometheus(prometheus_example_with_tls())
+        self.prometheus.send_signal(signal.SIGHUP)
 
     def assert_no_plaintext(self):
         def accepts_plaintext(address, port):

@@ -15,12 +15,14 @@ import yaml
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Cluster, free_port, wait_until  # noqa: E402
+from testbed import Cluster, Server, deep, free_port, wait_until  # noqa: E402
 from testbed.groups import Group  # noqa: E402
+from testbed.manual import indented_commands, prometheus_example_with_tls, script_of  # noqa: E402
 from testbed.metrics_port import get, open_metrics_port, samples  # noqa: E402
 from testbed.packages import debian_packages  # noqa: E402
 from testbed.servers import REPOSITORY  # noqa: E402
 from testbed.sync import OK, request, wait_info  # noqa: E402
+from testbed.tls import usual  # noqa: E402
 
 RULES = REPOSITORY / "conf" / "prometheus-alerts.yml"
 INHIBITION = REPOSITORY / "conf" / "alertmanager-inhibit.yml"
@@ -252,6 +254,36 @@ class Grafana(DaemonTest):
         for server in cluster.servers:
             wait_info(server, sync_replicas_in_sync=1)
         self.check_queries(cluster.servers, cluster.servers[-1])
+
+
+class GuideExample(DaemonTest):
+    def setUp(self):
+        super().setUp()
+        self.job, = yaml.safe_load(script_of("monitoring", "Prometheus", language="yaml"))["scrape_configs"]
+
+    def test_each_rate_of_the_dashboard_gets_four_samples(self):
+        # Grafana assumes a scrape every 15 s, and makes $__rate_interval at least four times as long.
+        self.assertLessEqual(int(self.job["scrape_interval"].removesuffix("s")), 15)
+        self.assertEqual({"$__rate_interval"}, set(re.findall(r"\b(?:rate|increase)\([^[]*\[(.*?)\]", DASHBOARD.read_text())))
+
+    def test_it_lists_every_node_of_the_production_cluster(self):
+        offset = int(re.search(r"metrics-port port\+(\d+)", indented_commands("monitoring", "Prometheus"))[1])
+        self.assertCountEqual([f"{host}:{int(port) + offset}" for host, port in re.findall(r"([\d.]+):(\d+)", script_of("production", "A cluster"))],
+                              [target for each in self.job["static_configs"] for target in each["targets"]])
+
+    @deep
+    def test_it_scrapes_a_node_with_metrics_tls(self):
+        debian_packages("prometheus")
+        for heading in "TLS", "Moving a running cluster to TLS":
+            self.assertIn("metrics-tls yes", indented_commands("security", heading))
+        user = re.search(r"'user (.*?)'", indented_commands("monitoring", "Prometheus"))[1]
+        server = self.enterContext(Server(password="another", user=user.split(), **usual().directives))
+        targets = [f"127.0.0.1:{open_metrics_port(server)}"]
+        server.ask("CONFIG", "SET", "metrics-tls", "yes")
+        (self.folder / "ca.crt").symlink_to(usual().trusted)
+        job, = yaml.safe_load(prometheus_example_with_tls())["scrape_configs"]
+        port = self.run_prometheus(targets, scrape_configs=[job | {"scrape_interval": "1s", "static_configs": [{"targets": targets}]}])
+        self.assertEqual(["1"], values_of(port, "skein_ready"))
 
 
 class LostHost(DaemonTest):

@@ -22,6 +22,11 @@ def indented_commands(page, heading):
     return textwrap.dedent(re.search(r"(?<=\n\n)(?: {4}.*\n)+", text)[0])
 
 
+def prometheus_example_with_tls():
+    """Returns the guide's prometheus.yml with the commented settings for metrics-tls turned on."""
+    return re.sub(r"# (\w+: )", r"\1", script_of("monitoring", "Prometheus", language="yaml"))
+
+
 def quoted(page, command):
     """Returns a command after checking that the page has it."""
     assert command in (DOCS / "guide" / f"{page}.md").read_text(), f"{page}.md no longer has: {command}"
