@@ -27,7 +27,7 @@ from testbed.groups import Group  # noqa: E402
 from testbed.manual import indented_commands, quoted, script_of  # noqa: E402
 from testbed.packages import conda_package, debian_packages, node_packages  # noqa: E402
 from testbed.resp import Closed, request_bytes  # noqa: E402
-from testbed.sync import configure, pause, request, resume, wait_info  # noqa: E402
+from testbed.sync import configure, pause, request, resume  # noqa: E402
 from testbed.tls import usual  # noqa: E402
 from testbed.waiting import patience  # noqa: E402
 
@@ -196,7 +196,7 @@ class Standby(HaproxyTest):
     def setUp(self):
         super().setUp()
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="skein-standby-")))
-        installation, self.promotion = re.findall(r"(?s).*?systemctl .*?\n", script_of("production", "A standby in another region"))
+        installation, self.promotion = re.split(r"systemctl enable .*\n", script_of("production", "A standby in another region"))
         self.follow_guide(installation)
         self.standby = Server(arguments=[self.folder / "instances.conf"])
         self.standby.password = PASSWORD
@@ -206,7 +206,7 @@ class Standby(HaproxyTest):
 
     def follow_guide(self, script):
         script = script.replace("/etc/skein", str(self.folder)).replace("127.0.0.1 6379", f"127.0.0.1 {self.endpoint.port}")
-        run("bash", "-euc", f"password={PASSWORD}; systemctl() {{ :; }}\n{script}")
+        run("bash", "-euc", f"password={PASSWORD}\n{script}")
 
     def assert_follows(self):
         """Waits until the standby has every write that has been acknowledged so far, exactly once."""
@@ -232,10 +232,12 @@ class Standby(HaproxyTest):
     def test_it_drops_a_write_that_a_failover_undid(self):
         primary, replicas = self.group.wait_healthy(), self.group.replicas
         self.writer.stop()
+        # The standby has connected last.
+        links = sorted(map(int, re.findall(r"(?m)^id=(\d+)", primary.ask_text("CLIENT", "LIST", "TYPE", "replica"))))[:-1]
+        commands = [["MULTI"], *(["CLIENT", "KILL", "ID", link] for link in links), ["SET", "undone", 1], ["EXEC"]]
         with primary.connect() as client:
             pause(*replicas)
-            # The sockets of the paused replicas cannot hold the whole value.
-            client.send(request_bytes("SET", "undone", "x" * 20_000_000))
+            client.send(b"".join(request_bytes(*words) for words in commands))
             wait_until(lambda: self.standby.ask("EXISTS", "undone"), 30, "the standby to get the unacknowledged write")
             primary.kill()
         resume(*replicas)
@@ -274,9 +276,7 @@ class Standby(HaproxyTest):
         self.writer.stop()
         self.assert_follows()
         self.group.crash()
-        self.follow_guide(self.promotion)
-        self.standby.signal(signal.SIGUSR2)  # The unit's ExecReload sends this.
-        wait_info(self.standby, role="master")
+        self.follow_guide(self.promotion.replace("-p 6380", f"-p {self.standby.port}"))
         self.assertEqual(1, self.standby.ask("INCR", "promoted"))
         self.standby.terminate()
         self.standby.start()
