@@ -303,6 +303,7 @@ integration_test(packaging/install_deps_test 60)
 
 # These need the disk recorder or jemalloc, or run the server where a sanitizer's runtime is not available.
 if(NOT SKEIN_SANITIZE)
+  integration_test(manual/scheduled_backup_test 120 DEEP EXTRA_TOOLS)
   integration_test(manual/workloads_test 60)
   integration_test(persistence/load_memory_test 120 HEAVY)
   integration_test(persistence/power_cut_test 240 HEAVY)
