@@ -19,4 +19,4 @@ inhibit_rules:
       - alertname = SkeinWarningFinding
       - name =~ "kNodesUnreachable|kNoReplica|kReplicasNotInSync|kSyncReplicaOut|kMajorityOnOneHost|kTooFewAcceptors|kShardOnOneHost"
   - source_matchers: [alertname = SkeinHostDown]
-    target_matchers: [alertname = SkeinShardOnOneHost]
+    target_matchers: [alertname =~ "SkeinShardOnOneHost|SkeinGuaranteeLapsed"]

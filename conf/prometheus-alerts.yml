@@ -56,6 +56,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A shard or group has all its copies on one host, and would not survive its loss. CLUSTER DOCTOR gives the fix."
+      # The states that are missing here are choices, or steps of a migration or an upgrade. A primary that has replaced
+      # a failed one has no replica, so that state counts while a failed node is listed.
+      - alert: SkeinGuaranteeLapsed
+        expr: >-
+          sum by (instance) (
+            skein_sync_guarantee{state=~"starting|replica-out|writable-replica|far-replica"}
+            or (skein_sync_guarantee{state="no-replica"}
+                and on (instance) skein_sync_replication_state{state="on"}
+                and on (instance) skein_doctor_finding{name="kFailedNodeKnown"}))
+          and on (instance) redis_instance_info{role="master"}
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has no replica in sync, so one fault can lose acknowledged writes. CLUSTER DOCTOR gives the cause and the fix."
       - alert: SkeinWarningFinding
         expr: sum by (instance, name) (skein_doctor_finding{severity="warning"}) > 0
         for: 10m

@@ -91,7 +91,9 @@ class InBrowser(MigrationTest):
         self.start(hosts=("127.0.0.1", "127.0.0.2", "127.0.0.3"), password="secret", cluster_node_timeout=600_000)
         fill(self.source, 2)
         self.open(self.source, httpCredentials={"username": "default", "password": "secret"})
-        self.wait_text("#verdict", "Healthy.*Yes")
+        self.wait_text("#verdict", r"Healthy.*Yes.*survive a fault\?Yes")
+        for primary in self.primaries:
+            self.wait_text(f'[data-node="{primary.address}"]', "Acknowledged writes survive any single fault")
         self.assertEqual({server.address: own_slots(server) for server in self.primaries}, self.drawn_slots())
         self.wait_text("#totals", r"Keys10\.9K")
         self.wait_text(f'[data-node="{self.replica_of[self.target].address}"]', f"Replica of {self.target.address} · 0 B behind")
@@ -114,6 +116,7 @@ class InBrowser(MigrationTest):
         self.wait_text(f'[data-node="{self.target.address}"]', "down.*figures are .* old")
         self.wait_text("#failovers", f"{self.replica_of[self.target].address} replaced {self.target.address}")
         self.wait_text("#verdict", f"needs attention.*Unreachable: {self.target.address}.*NoThe loss of another host")
+        self.wait_text("#verdict", f"Not in . of 4 shardsNot on .*{self.replica_of[self.target].address}.*, because the primary has no replica")
         self.wait_text("#survival", "is unreachable .bring it back")
         self.wait_text("#findings", "^Findings(warning|critical)A host or node is unreachable.*Fix: .*Consequences.*A primary has no usable replica")
         self.check_appearance("failover")
@@ -190,6 +193,18 @@ class InBrowser(MigrationTest):
         self.wait_text('[data-node="10.0.0.2:7001"]', "shard down")
         self.wait_text('[data-node="10.0.0.3:7002"]', "no quorum")
 
+    def test_the_guarantee_of_each_shard(self):
+        server, status = self.enterContext(Server()), made_up_status(3, 3)
+        for states, level, answer in ((("holds", "one-host", "holds"), "good", "If a process fails"),
+                                      (("turned-off",) * 3, "unknown", "NoNot on 10.0.0.1:7000, 10.0.0.2:7001, 10.0.0.3:7002, because turned-off"),
+                                      (("redis-node", "holds", "replica-out"), "warning", "Not in 2 of 3 shardsNot on 10.0.0.3:7002, because replica-out")):
+            for node, state in zip(status["nodes"], states):
+                node["guarantee"] = {"state": state, "reason": state}
+            self.open(server, status)
+            self.wait_text(f"#verdict .{level}:last-child", rf"survive a fault\?{answer}")
+        self.wait_text('[data-node="10.0.0.1:7000"]', "A fault can lose acknowledged writes, because redis-node")
+        self.check_appearance("guarantee", [("light", 1280), ("dark", 375)])
+
     def test_the_findings_of_all_nodes_are_merged_under_their_causes(self):
         def finding(key, severity="warning", caused_by=None, **more):
             return {"name": key, "key": key, "title": key[1:].lower(), "severity": severity, "text": "", "cure": f"fix {key}", "caused_by": caused_by} | more
@@ -240,10 +255,11 @@ class InBrowser(MigrationTest):
         status["failovers"] = [{"unix_ms": 0, "primary": HOSTILE, "former": HOSTILE}]
         status["nodes"][1]["problem"] = HOSTILE
         status["nodes"][0] |= dict.fromkeys(("address", "hostname", "host"), HOSTILE)
+        status["nodes"][0]["guarantee"] = dict.fromkeys(("state", "reason"), HOSTILE)
         status["nodes"][0]["summary"] |= {"readiness": HOSTILE, "findings": [dict.fromkeys(("name", "key", "title", "severity", "text", "cure"), HOSTILE)],
                                           "migration": dict.fromkeys(("slots", "target", "state"), HOSTILE)}
         self.open(self.enterContext(Server()), status)
-        for section in "#source", "#map", "#activity", "#findings", "#hosts", "#failovers":
+        for section in "#source", "#verdict", "#map", "#activity", "#findings", "#hosts", "#failovers":
             self.wait_text(section, re.escape(HOSTILE))
         self.assertEqual(0, self.call("evaluate", "document.querySelectorAll('main img, body script, [onerror]').length"))
         self.assertEqual([], self.call("errors"))

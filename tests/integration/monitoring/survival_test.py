@@ -58,7 +58,7 @@ class Survival(unittest.TestCase):
         wait_survival(primary, "too few replicas would remain")
 
     def test_a_cluster_needs_synchronous_replication_and_spread_primaries(self):
-        cluster = self.enterContext(Cluster())
+        cluster = self.enterContext(Cluster(sync_replication="no"))
         cluster.create()
         nodes = sorted(cluster.servers, key=lambda server: server.info()["role"])
         place(nodes, "aabcde")
@@ -72,7 +72,10 @@ class Survival(unittest.TestCase):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         for options, pattern in {
             "": "only if Sentinel.*since the last snapshot",
-            "--cluster-enabled yes --appendonly yes --appendfsync no": "^If .*sync-replication yes.*30 seconds",
+            "--cluster-enabled yes --sync-replication no --appendonly yes --appendfsync no": "^If .*can lose the latest writes .sync-replication yes.*30 seconds",
+            "--cluster-enabled yes": "^If .*every acknowledged write, as long as each primary has a replica in sync.*sync-replication yes and min-sync",
+            "--cluster-enabled yes --min-sync-replicas 1": "as long as each primary has a replica in sync",
+            "--cluster-enabled yes --replica-read-only no": "can lose the latest writes, because a replica that accepts writes",
             "--cluster-enabled yes --cluster-seeds 127.0.0.1:1 --cluster-replicas 0": "no replica",
             "--cluster-enabled yes --cluster-seeds 127.0.0.1:1 --cluster-replicas 1 --min-replicas-to-write 1": "too few replicas",
             "--group-name g --min-sync-replicas 2 --replica-priority 0": "at least 3 replicas.*Without cluster-seeds.*this file forbids",
