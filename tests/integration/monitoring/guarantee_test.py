@@ -1,48 +1,23 @@
 #!/usr/bin/python3
 """What INFO, the metrics, the dashboard's data, DOCTOR, the log and the probes say about the guarantee with `sync-replication auto`."""
 
-import contextlib
 import json
 import os
 import re
-import socket
 import sys
-import threading
-import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import wait_until  # noqa: E402
+from testbed.bus_relay import BusRelay  # noqa: E402
 from testbed.clusters import own_id, told  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.metrics_port import get, open_metrics_port, samples  # noqa: E402
-from testbed.ports import BUS_OFFSET, free_port  # noqa: E402
 from testbed.servers import reference_binary  # noqa: E402
 from testbed.sync import OK, SyncTest, configure, pause, resume, wait_finding, wait_info, wait_log, wait_reply  # noqa: E402
 
 ASYNCHRONOUS = "Replication is asynchronous"
-
-
-@contextlib.contextmanager
-def slow_bus_port(server, seconds):
-    """Yields a port that forwards to the server's bus port, and delays each packet."""
-    def forward(source, target):
-        with contextlib.suppress(OSError), source:
-            while data := source.recv(1 << 20):
-                time.sleep(seconds)
-                target.sendall(data)
-
-    def serve():
-        with contextlib.suppress(OSError):
-            while True:
-                pair = listener.accept()[0], socket.create_connection((server.host, server.port + BUS_OFFSET))
-                for ends in pair, pair[::-1]:
-                    threading.Thread(target=forward, args=ends, daemon=True).start()
-
-    with socket.create_server((server.host, free_port((server.host,)))) as listener:
-        threading.Thread(target=serve, daemon=True).start()
-        yield listener.getsockname()[1]
 
 
 def problems(server):
@@ -198,9 +173,9 @@ class Objections(GuaranteeTest):
     def test_a_far_replica_that_is_excluded_is_ready_and_no_problem(self):
         self.start(voters=2)
         far = self.cluster.launch().wait_ready()
-        port = self.enterContext(slow_bus_port(far, 0.01))
-        far.ask("CONFIG", "SET", "cluster-announce-bus-port", port)
-        self.add_replica(far, port)
+        relay = BusRelay(self, far)
+        relay.delay = 0.01
+        self.add_replica(far, relay.ports[far])
         self.follow(self.wait_objection("far-replica", far, "warning"), "cluster-replica-no-failover")
         self.wait_fixed()
         wait_until(lambda: f"addr={far.address},state=asynchronous" in str(far.info()), 30, "the far replica to learn the record")

@@ -1,20 +1,15 @@
 #!/usr/bin/python3
 """A synchronous primary answers from its data only while it knows that it has not been replaced."""
 
-import contextlib
 import os
-import socket
 import sys
-import threading
-import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import request_bytes, wait_until  # noqa: E402
-from testbed.clusters import own_id  # noqa: E402
+from testbed.bus_relay import BusRelay  # noqa: E402
 from testbed.findings import findings  # noqa: E402
-from testbed.ports import BUS_OFFSET  # noqa: E402
 from testbed.sync import (OK, SyncTest, configure, has_input, pause, request, resume, wait_finding, wait_info,  # noqa: E402
                           wait_log, wait_reply)
 
@@ -22,50 +17,6 @@ OLD = b"$3\r\nold\r\n"
 REFUSAL = b"^-CLUSTERDOWN This node cannot confirm that it is the primary"
 KEYLESS = (("DBSIZE",), ("KEYS", "*"), ("SCAN", 0), ("RANDOMKEY",), ("FUNCTION", "LIST"), ("CLUSTER", "COUNTKEYSINSLOT", 9),
            ("EVAL_RO", "return redis.call('DBSIZE')", 0))
-
-
-class BusRelay:
-    """Carries all cluster bus connections, and can delay or hold the traffic of one node."""
-
-    def __init__(self, test, node):
-        self.delay = 0
-        self.is_open = threading.Event()
-        self.is_open.set()
-        test.addCleanup(self.is_open.set)
-        self._node, self._id = node, own_id(node).encode()
-        self.ports = {}
-        for server in test.servers:
-            listener = test.enterContext(socket.create_server((server.host, 0)))
-            test.addCleanup(listener.shutdown, socket.SHUT_RDWR)
-            self.ports[server] = listener.getsockname()[1]
-            server.ask("CONFIG", "SET", "cluster-announce-bus-port", self.ports[server])
-            self._spawn(self._accept, listener, server)
-
-    @staticmethod
-    def _spawn(function, *arguments):
-        def run():
-            with contextlib.suppress(OSError):
-                function(*arguments)
-        threading.Thread(target=run, daemon=True).start()
-
-    def _accept(self, listener, server):
-        while True:
-            self._spawn(self._relay, listener.accept()[0], server)
-
-    def _relay(self, caller, server):
-        with caller, socket.create_connection((server.host, server.port + BUS_OFFSET)) as callee:
-            # The sender's ID is in the first 80 bytes of a packet.
-            is_affected = server is self._node or self._id in caller.recv(80, socket.MSG_PEEK | socket.MSG_WAITALL)
-            self._spawn(self._copy, callee, caller, is_affected)
-            self._copy(caller, callee, is_affected)
-
-    def _copy(self, source, target, is_affected):
-        while data := source.recv(1 << 20):
-            if is_affected:
-                time.sleep(self.delay)
-                self.is_open.wait()
-            target.sendall(data)
-        target.shutdown(socket.SHUT_RDWR)
 
 
 class ReadLease(SyncTest):
