@@ -83,6 +83,7 @@ class HealthyClusters(GuaranteeTest):
                 if info.get("master_link_status") == "up" and info["ready"] == "1":
                     were_ready.add(server)
                 self.assertTrue(info["ready"] == "1" or server not in were_ready, info.get("not_ready_reason"))
+                self.assertNotEqual("replica-out", info["sync_guarantee"])
                 self.assertFalse({"kSyncNotActive", "kSyncReplicaOut"} & set(findings(server)))
             return all(info["sync_guarantee"] == "one-host" for info in infos.values())
 
@@ -94,7 +95,7 @@ class HealthyClusters(GuaranteeTest):
             self.assertEqual("0", server.info()["sync_possible_losses"])
             self.assertNotRegex(server.log(), f"{ASYNCHRONOUS}|is not in sync")
 
-    def test_three_hosts_through_a_stopped_replica_and_a_rolling_restart(self):
+    def test_three_hosts_through_an_objection_a_stopped_replica_and_a_rolling_restart(self):
         self.launch([None] * 6, hosts=("127.0.0.1", "127.0.0.2", "127.0.0.3"), save="3600 1")
         self.cluster.create()
         self.wait_all_in_sync()
@@ -105,7 +106,13 @@ class HealthyClusters(GuaranteeTest):
         wait_until(lambda: "It holds in every shard" in told(self.voters[0], "DOCTOR"), 30, "all shards to hold")
         self.assertRegex(told(self.voters[0], "DOCTOR"), "Nothing is wrong(?s:.*)with every acknowledged write, as long as")
 
-        replica.stop()
+        replica.ask("CONFIG", "SET", "replica-read-only", "no")
+        wait_until(lambda: re.search(f"any one host, but can lose the latest writes, because a replica accepts writes.*{replica.address}",
+                                     told(self.voters[0], "DOCTOR")), 30, "the reason in the prediction")
+        replica.ask("CONFIG", "SET", "replica-read-only", "yes")
+        self.wait_shown("holds")
+
+        replica.terminate()
         self.wait_shown("replica-out", replica)
         self.assertIn("acknowledged writes may be lost", wait_finding(self.primary, "kSyncReplicaOut")["text"])
         self.assertRegex(told(self.voters[0], "DOCTOR"), f"It is absent in the shard of {self.primary.address} .*replica {replica.address} .* is not in sync")
@@ -113,7 +120,7 @@ class HealthyClusters(GuaranteeTest):
 
         # A replica that is ready after its restart is in sync, so the next node can be restarted.
         for server in replica, self.primary:
-            server.stop()
+            server.terminate()
             server.start()
             wait_until(lambda: get(self.metrics_port(server), "/readyz").status == 200 and server.info()["role"] == "slave", 30, "readiness")
             self.assertIn(f"addr={server.address},state=in-sync", str(server.info()))
@@ -186,12 +193,12 @@ class Objections(GuaranteeTest):
         self.assertNotIn("kSyncReplicaOut", findings(self.primary))
 
     def test_a_redis_replica_and_a_redis_primary(self):
-        self.launch([None, reference_binary(), None, reference_binary()], save="3600 1")
+        self.launch([None, reference_binary(), None, reference_binary()], save="3600 1", cluster_failback=None)
         self.form()
         for node in self.replica, self.voters[1]:
             self.assertRegex(self.wait_objection("redis-node", node, "notice")["cure"], f"^Replace {node.address} .* with this release of Skein")
             self.assertEqual(set(), problems(self.primary))
-            node.stop()
+            node.terminate()
             node.binary = self.primary.binary
             node.start()
             wait_until(lambda: node.address not in self.primary.info().get("sync_guarantee_node", ""), 30, "the node to be replaced")
