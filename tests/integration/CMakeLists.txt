@@ -168,6 +168,7 @@ integration_test(modules/peers_test 120 AREA replicas)
 integration_test(modules/recorded_replies_test 60 AREA commands QUICK)
 integration_test(modules/setting_test 60 AREA config)
 
+integration_test(monitoring/guarantee_test 180)
 integration_test(monitoring/outage_test 120)
 integration_test(monitoring/first_advice_test 180 EXTRA_TOOLS ARGS -k InACluster -k Crashed -k secret -k shared)
 integration_test(monitoring/survival_test 120)

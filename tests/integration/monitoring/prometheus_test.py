@@ -46,6 +46,7 @@ ALERTS = {
     "SkeinCriticalFinding": ({'skein_doctor_finding{name="kStateFail",severity="critical"}': "1x90"}, "1 stale"),
     "SkeinMonitoredPrimaryDown": ({'redis_sentinel_master_status{master_name="main"}': "0x90"}, "1x90"),
     "SkeinShardOnOneHost": ({'skein_doctor_finding{name="kShardOnOneHost",severity="warning"}': "1x90"}, "1 stale"),
+    "SkeinGuaranteeLapsed": ({'skein_sync_guarantee{state="replica-out"}': "1x90", 'redis_instance_info{role="master"}': "1x90"}, "stale _x64 1x10"),
     "SkeinWarningFinding": ({'skein_doctor_finding{name="kNoReplica",severity="warning"}': "1x90"}, "stale _x64 1x10"),
     "SkeinMemoryAlmostFull": ({"skein_maxmemory_effective_bytes{}": "100x90", "redis_memory_max_bytes{}": "0x90", "redis_memory_used_bytes{}": "90x90",
                                'redis_instance_info{maxmemory_policy="noeviction"}': "1x90"}, "0x90"),
@@ -284,6 +285,42 @@ class GuideExample(DaemonTest):
         job, = yaml.safe_load(prometheus_example_with_tls())["scrape_configs"]
         port = self.run_prometheus(targets, scrape_configs=[job | {"scrape_interval": "1s", "static_configs": [{"targets": targets}]}])
         self.assertEqual(["1"], values_of(port, "skein_ready"))
+
+
+class DefaultCluster(DaemonTest):
+    def test_only_a_lapsed_guarantee_raises_its_alert(self):
+        debian_packages("prometheus")
+        cluster = self.enterContext(Cluster(password="secret", repl_diskless_sync_delay=0))
+        self.addCleanup(lambda: [server.kill() for server in cluster.servers])  # This skips the shutdown handovers.
+        cluster.create()
+        cluster.settle()
+        for server in cluster.servers:
+            wait_info(server, sync_guarantee="one-host")
+        targets = {server: f"127.0.0.1:{open_metrics_port(server)}" for server in cluster.servers}
+        port = self.run_prometheus(list(targets.values()))
+        # The expressions are asked directly, so that the test need not wait until the alerts fire.
+        rules = {rule["alert"]: rule["expr"] for rule in yaml.safe_load(RULES.read_text())["groups"][0]["rules"]}
+
+        def wait_lapsed(states, servers):
+            wait_until(lambda: {row["metric"]["state"] for row in query(port, "skein_sync_guarantee and on (instance) up == 1")} == states
+                       and {row["metric"]["instance"] for row in query(port, rules["SkeinGuaranteeLapsed"])} == {targets[each] for each in servers},
+                       30, f"{states}, and an alert for {len(servers)} nodes")
+
+        self.assertEqual([], [alert for alert, expression in rules.items() if query(port, expression)])
+        first, second, third = cluster.servers[:3]
+        replica_of = {primary: replica for replica in cluster.servers[3:] for primary in (first, second, third)
+                      if replica.info()["master_port"] == str(primary.port)}
+        for server in first, replica_of[first]:
+            server.ask("CONFIG", "SET", "sync-replication", "no")
+        replica_of[second].ask("CLUSTER", "RESET")
+        wait_lapsed({"turned-off", "no-replica", "one-host"}, [])
+        replica_of[second].ask("CLUSTER", "MEET", second.host, second.port)
+        wait_until(lambda: request(replica_of[second], "CLUSTER", "REPLICATE", second.ask("CLUSTER", "MYID")) == OK, 30, "the replica to return")
+        wait_lapsed({"turned-off", "one-host"}, [])
+        cluster.settle()
+        replica_of[second].kill()
+        third.kill()
+        wait_lapsed({"turned-off", "replica-out", "no-replica"}, [second, replica_of[third]])
 
 
 class LostHost(DaemonTest):
