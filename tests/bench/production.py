@@ -4,6 +4,7 @@
   production.py [--publish] [PART...]
 
   cpu       the CPU time of all nodes per request, for each mix, load and deployment, with and without TLS
+  default   the same for a cluster with default settings on both servers, and its bulk load with a delay between the hosts
   set       the same for a plain SET in a group
   delay     round trips per write, a bulk load and read-only scripts, with a delay between the hosts
   pubsub    the bytes and CPU time per published message in a cluster
@@ -36,7 +37,7 @@ from production_mixes import KEYS, MIXES, PLAIN_SET, STATUS, TAG, Step, mix_file
 from testbed.families import release
 from testbed.resp import request_bytes
 
-PARTS = ("cpu", "set", "delay", "pubsub")
+PARTS = ("cpu", "default", "set", "delay", "pubsub")
 LOADS = {"1,000 a second": ["-c", "10", "-R", "1000"], "1 client": ["-c", "1"], "50 clients": ["-c", "50"], "500 clients": ["-c", "500"]}
 DELAY_MS = 2
 RESULTS = pathlib.Path(__file__).with_suffix(".json")
@@ -59,14 +60,15 @@ def run_mix(deployment: Deployment, steps: tuple[Step, ...], wait_for: int, load
         return run_load(deployment, "-M", file.name, *load, "-W", seconds / 5, "-t", seconds)
 
 
-def measure_cpu(args: argparse.Namespace, kind: str, tls: bool, mixes: dict[str, tuple[Step, ...]], loads: list[str]) -> list[Row]:
+def measure_cpu(args: argparse.Namespace, kind: str, tls: bool, mixes: dict[str, tuple[Step, ...]], loads: list[str],
+                defaults: bool = False) -> list[Row]:
     rows = []
     with contextlib.ExitStack() as cleanup:
-        skein = cleanup.enter_context(deploy(skein_binary(), kind, tls))
-        valkey = cleanup.enter_context(deploy(args.valkey, kind, tls, production=False))
+        skein = cleanup.enter_context(deploy(skein_binary(), kind, tls, production=not defaults, aof=not defaults))
+        valkey = cleanup.enter_context(deploy(args.valkey, kind, tls, production=False, aof=not defaults))
         subjects = [("skein", skein, 0), ("async", valkey, 0), ("wait", valkey, COPIES[kind] - 1)]
         if args.baseline:
-            subjects.append(("baseline", cleanup.enter_context(deploy(args.baseline, kind, tls)), 0))
+            subjects.append(("baseline", cleanup.enter_context(deploy(args.baseline, kind, tls, production=not defaults, aof=not defaults)), 0))
         for (mix, steps), load in itertools.product(mixes.items(), loads):
             samples: dict[str, list[Row]] = {}
             for _ in range(args.rounds):
@@ -140,6 +142,16 @@ def measure_delay(args: argparse.Namespace) -> Row:
     return result
 
 
+def measure_default(args: argparse.Namespace) -> Row:
+    result: Row = {"cpu": measure_cpu(args, "cluster", False, MIXES, args.loads, defaults=True)}
+    with contextlib.ExitStack() as cleanup:
+        cleanup.enter_context(round_trip(DELAY_MS))
+        clusters = [cleanup.enter_context(deploy(binary, "cluster", production=False, aof=False)) for binary in (skein_binary(), args.valkey)]
+        rates = [[bulk_rate(cluster) for cluster in clusters] for _ in range(args.rounds)]
+    result["bulk"], result["bulk_valkey"] = (statistics.median(each) for each in zip(*rates))
+    return result
+
+
 def measure_pubsub(args: argparse.Namespace) -> list[Row]:
     rows = []
     with deploy(skein_binary(), "cluster") as skein, deploy(args.valkey, "cluster", production=False) as valkey:
@@ -174,6 +186,14 @@ def tables(results: Row) -> list[str]:
                           f"with asynchronous replicas, and {ratio(rows, 'wait')} of Valkey with `WAIT`.")
         paragraphs.append(markdown_table(["Relative to asynchronous Valkey / with `WAIT`", "Group", "Group, TLS", "Cluster", "Cluster, TLS"],
                                          [[mix.capitalize(), *cells(mix=mix)] for mix in MIXES] + [[load, *cells(load=load)] for load in LOADS]))
+    if default := results.get("default"):
+        def default_cell(**wanted: Any) -> str:
+            return f"{ratio(default['cpu'], 'async', **wanted)} / {ratio(default['cpu'], 'wait', **wanted)}"
+
+        paragraphs.append(markdown_table(["Clusters with default settings", "CPU relative to Valkey / with `WAIT`"],
+                                         [["All mixes and loads", default_cell()], *([load, default_cell(load=load)] for load in LOADS)]))
+        paragraphs.append(f"With default settings and a round trip of {DELAY_MS} ms between the hosts, a bulk load through one connection reaches "
+                          f"{default['bulk']:.0f} MB/s, which is {default['bulk'] / default['bulk_valkey']:.0%} of Valkey's rate.")
     if rows := results.get("set"):
         paragraphs.append(markdown_table(["`SET` in a group", "Requests per second", "Asynchronous Valkey", "Valkey with `WAIT`", "Relative CPU"],
                                          [[row["load"], *(f"{row['rates'][name]:,}" for name in ("skein", "async", "wait")),
@@ -211,6 +231,8 @@ def main() -> None:
                 "machine": f"{os.cpu_count()} cores of {cpu_model()}", "rounds": args.rounds}
     if "cpu" in args.parts:
         results["cpu"] = [row for kind in args.kinds for tls in (False, True) for row in measure_cpu(args, kind, tls, MIXES, args.loads)]
+    if "default" in args.parts:
+        results["default"] = measure_default(args)
     if "set" in args.parts:
         results["set"] = measure_cpu(args, "group", False, {"SET": PLAIN_SET}, ["1 client", "50 clients"])
     if "delay" in args.parts:

@@ -61,8 +61,9 @@ def find_shard(servers: list[Server], copies: int, synchronous: bool) -> Deploym
 
 
 @contextlib.contextmanager
-def deploy(binary: str, kind: str, tls: bool = False, production: bool = True) -> Iterator[Deployment]:
-    """With `production`, it starts Skein with the file in conf/. Otherwise it starts any server with its default replication."""
+def deploy(binary: str, kind: str, tls: bool = False, production: bool = True, aof: bool = True) -> Iterator[Deployment]:
+    """With `production`, it starts Skein with the file in conf/. Otherwise it starts any server with its default replication,
+    and without `aof` a cluster with its default node timeout too."""
     if production:
         servers = make_servers(binary, kind, tls, {"arguments": [str(REPOSITORY / f"conf/production-{kind}.conf")], "cluster_secret": PASSWORD})
         for server in servers:
@@ -70,8 +71,8 @@ def deploy(binary: str, kind: str, tls: bool = False, production: bool = True) -
             if kind == "group":
                 server.options["group-discovery-port"] = free_port((server.host,))
     else:
-        cluster = {"cluster_enabled": "yes", "cluster_node_timeout": 5000} if kind == "cluster" else {}
-        servers = make_servers(binary, kind, tls, {"appendonly": "yes"} | cluster)
+        cluster = {"cluster_enabled": "yes", "cluster_node_timeout": 5000 if aof else None} if kind == "cluster" else {}
+        servers = make_servers(binary, kind, tls, {"appendonly": "yes" if aof else None} | cluster)
         for server in servers[1:] if kind == "group" else ():
             server.options["replicaof"] = [servers[0].host, servers[0].port]
     with contextlib.ExitStack() as cleanup:
