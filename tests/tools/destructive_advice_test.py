@@ -30,7 +30,7 @@ REVIEWED = {
         "SENTINEL FAILOVER: asking", "received SENTINEL FAILOVER", "has been removed from",
         "the AOF has no FLUSHALL", "SENTINEL FAILOVER is disabled", "SENTINEL FAILOVER needs a login", "after CLUSTER RESET. A restart",
         "TAKEOVER requested by", "To add it again, run CLUSTER MEET", "and REPLICAOF changes it", "see FUNCTION LIST",
-        "This also follows a `TAKEOVER`", "RDB file from before CLUSTER RESET"],
+        "This also follows a `TAKEOVER`", "RDB file from before CLUSTER RESET", "FORCE was sent to a replica"],
     "It is combined with a text that has the warning": [
         "{} TAKEOVER. {}", "{} FORCE. {}", "CLUSTER FORGET {}", "REPLICAOF {} {}`", "REPLICAOF NO ONE at a replica, then"],
     "The step keeps all data in this situation": [

@@ -9,6 +9,13 @@
 
 namespace skein::member {
 
+namespace {
+
+constexpr std::string_view kStillLoading =
+    "The only member of the in-sync set has restarted, and has not loaded its data within the node timeout";
+
+}  // namespace
+
 void SyncExits::on_tick(Now now) {
   const insync::Record* record = uses_.policy.is_automatic() ? uses_.records.record() : nullptr;
   uses_.confirmations.set_requested(false);
@@ -36,17 +43,30 @@ bool SyncExits::has_stopped_serving(const insync::Member& member, MonoTime now) 
          uses_.reports.peer(member.node).automatic.guarantee.state == insync::Guarantee::kNoPrimary;
 }
 
+// A primary that loads for long, or crashes in every load, answers pings and so is never marked FAIL.
+bool SyncExits::is_sole_member_loading() const {
+  const insync::Record& record = *uses_.records.record();
+  const insync::Member& member = record.primary();
+  if (record.members.size() > 1 || self().primary.is_none() ||
+      topology_.find(member.node) != self().primary || !uses_.records.has_restarted(member))
+    return false;
+  const auto& status = uses_.reports.peer(member.node).status;
+  return !status || !status->candidacy || status->candidacy->is_loading;
+}
+
 // Returns why the record keeps this node from serving for good, or an empty string. A record with several
 // Skein members never does: a host with most primaries could mark them all FAIL while it is cut off.
 std::string_view SyncExits::find_dead_end(MonoTime now) const {
   const insync::Record& record = *uses_.records.record();
   if (!self().is_voter()) {
-    if (self().primary.is_none() || !topology_.node(self().primary).has_failed() || data_.is_stopping ||
+    const bool has_failed = !self().primary.is_none() && topology_.node(self().primary).has_failed();
+    if ((!has_failed && !is_sole_member_loading()) || data_.is_stopping ||
         check_eligibility(uses_.datasets.eligibility(now)) != StandVerdict::kStand)
       return {};
   }
   if (record.members.size() == 1 && has_stopped_serving(record.primary(), now))
     return "The only member of the in-sync set has failed";
+  if (is_sole_member_loading()) return kStillLoading;
   if (!record.is_quorum([&](const NodeId& id) { return !runs_redis(id); }))
     return "Most of the nodes that vote on the in-sync set now run Redis or Valkey";
   const auto cannot_report = [&](const insync::Member& member) {
@@ -82,7 +102,9 @@ void SyncExits::end_blocked_series(Now now) {
   const std::string_view cause = find_dead_end(now.mono);
   if (cause.empty()) return blocked_since_.reset();
   blocked_since_ = blocked_since_.value_or(now.mono);
-  if (!has_majority_reported(*blocked_since_)) return ping_voters(now);
+  const MonoTime due = *blocked_since_ + (cause == kStillLoading ? settings_.node_timeout : milliseconds{0});
+  if (now.mono < due) return;
+  if (!has_majority_reported(due)) return ping_voters(now);
   end_series(cause, now);
 }
 

@@ -47,6 +47,7 @@ class SyncExits final : public Part {
  private:
   [[nodiscard]] bool runs_redis(const NodeId& node) const;
   [[nodiscard]] bool has_stopped_serving(const insync::Member& member, MonoTime now) const;
+  [[nodiscard]] bool is_sole_member_loading() const;
   [[nodiscard]] std::string_view find_dead_end(MonoTime now) const;
   [[nodiscard]] bool has_lost_acceptors() const;
   [[nodiscard]] bool has_majority_reported(MonoTime since) const;
