@@ -1114,6 +1114,9 @@ plant(cluster/node/failover/sync_exits.cc
   [[record.members.size() == 1 && has_stopped_serving]]
   [[(record.members.size() == 1 || (sim::has_auto_bug("end_series_of_two_members") && has_stopped_serving(record.members.back(), now))) && has_stopped_serving]])
 plant(cluster/node/failover/sync_exits.cc
+  [[primary().node != self().id)]]
+  [[primary().node != self().id && !sim::has_auto_bug("keep_lease_after_end"))]])
+plant(cluster/node/failover/sync_exits.cc
   [[is_confirmed = ]]
   [[is_confirmed = sim::has_auto_bug("replace_acceptors_unconfirmed") || ]])
 plant(cluster/node/failover/promotion.cc

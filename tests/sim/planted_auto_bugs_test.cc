@@ -18,6 +18,7 @@ TEST(PlantedAutoBug, EachIsCaught) {
       {"turn_on_during_full_sync", "objection_ends_during_a_full_sync", "during a full sync"},
       {"force_votes_after_end", "only_member_has_returned", "acknowledges a write"},
       {"end_series_of_two_members", "two_members_are_cut_off", "several members"},
+      {"keep_lease_after_end", "elected_replica_is_cut_off", "acknowledges a write"},
       {"keep_old_record_after_election", "series_begins_in_a_partition", "lost"},
       {"give_up_without_majority", "network_returns_late", "lacks protected writes"},
       {"replace_acceptors_unconfirmed", "lost_acceptors_choose_a_successor", "protected write"},

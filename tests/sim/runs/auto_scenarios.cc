@@ -183,6 +183,7 @@ void strict_member_is_lost(SyncStage& stage) {
   stage.primary.kill();
   require_wait(stage, stage.replica, 20s);
   require(stage, !stage.replica.fail_over("force"), "FORCE was accepted");
+  set_sync_mode(stage.primary, SyncMode::kAuto);
 }
 
 // The replica acts on a FAIL flag from before the primary has renewed its write lease.
@@ -228,28 +229,29 @@ void replica_has_missed_a_member(SyncStage& stage) {
   require(stage, count(stage, EventKind::kSeriesEnded) == 0, "an outdated record was ended");
 }
 
-// The replica is chosen as the only member in place of its restarted primary, and stops before its election.
-void stop_chosen_replica(SyncStage& stage, void (Host::*stop)()) {
+// The replica will be chosen as the only member, in place of its restarted primary.
+void restart_primary_unnoticed(SyncStage& stage) {
   stage.replica.pause();
   stage.primary.kill();
   stage.primary.start();
   stage.sim.run_for(500ms);
   stage.replica.resume();
-  await_step(
-      stage, [&] { return record_at(stage.primary).primary().node == stage.replica.node_id(); }, 5s, 50us);
-  (stage.replica.*stop)();
+}
+
+void chosen_replica_is_lost(SyncStage& stage) {
+  restart_primary_unnoticed(stage);
+  const auto is_chosen = [&] { return record_at(stage.primary).primary().node == stage.replica.node_id(); };
+  await_step(stage, is_chosen, 5s, 50us);
+  stage.replica.lose_power();
   require_service(stage, stage.primary, 12s);
 }
 
-void chosen_replica_is_lost(SyncStage& stage) { stop_chosen_replica(stage, &Host::lose_power); }
-
-// The replica still asks for forced votes when it resumes.
-void chosen_replica_returns(SyncStage& stage) {
-  stop_chosen_replica(stage, &Host::pause);
-  stage.sim.cut(stage.primary.id(), stage.replica.id());
-  stage.replica.resume();
-  for (int write = 0; write < 20; ++write) stage.write(stage.primary);
-  stage.sim.run_for(2s);
+// The replica has won its election, but no other node learns that until the partition ends.
+void elected_replica_is_cut_off(SyncStage& stage) {
+  restart_primary_unnoticed(stage);
+  await_step(stage, [&] { return stage.replica.followed().is_none(); }, 5s, 50us);
+  stage.sim.cut_off(stage.replica.id());
+  require_service(stage, stage.primary, 12s);
 }
 
 void acceptors_return_as_redis(SyncStage& stage) {
@@ -388,7 +390,7 @@ std::span<const SyncScenario> list() {
       {"two_members_are_cut_off", shard(2), two_members_are_cut_off},
       {"replica_has_missed_a_member", shard(2), replica_has_missed_a_member},
       {"chosen_replica_is_lost", shard(1), chosen_replica_is_lost},
-      {"chosen_replica_returns", shard(1), chosen_replica_returns},
+      {"elected_replica_is_cut_off", shard(1), elected_replica_is_cut_off},
       {"acceptors_return_as_redis", shard(1), acceptors_return_as_redis},
       {"member_returns_as_redis", shard(1), member_returns_as_redis},
       {"series_begins_in_a_partition", shard(1), series_begins_in_a_partition},

@@ -114,6 +114,10 @@ bool SyncExits::allows_force() const {
 
 void SyncExits::end_series(std::string_view cause, Now now) {
   ++ended_series_;
+  // The record's primary may have won its election, and failed before it announced that. Its higher epoch
+  // would take the slots back on its return, so this owner must rule that out or be confirmed.
+  if (uses_.records.record()->primary().node != self().id)
+    uses_.write_lease.give_up_lease(self().config_epoch, now);
   uses_.records.begin_series(false);
   uses_.decisions.decide(
       EventLevel::kWarning, "kSyncEnded",
