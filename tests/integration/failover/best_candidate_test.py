@@ -19,11 +19,11 @@ OLDER = reference_binary()
 
 
 class ShardTest(unittest.TestCase):
-    def start(self, binaries, **options):
+    def start(self, binaries, sync_replication="no", **options):
         """Starts a shard that has the key `b`, and two more primaries. Returns the shard's nodes, primary first."""
         primary, *replicas = [binary or server_binary() for binary in binaries]
         self.cluster = Cluster([primary, server_binary(), server_binary()], cluster_node_timeout=2000,
-                               repl_diskless_sync_delay=0, cluster_allow_replica_migration="no", **options)
+                               repl_diskless_sync_delay=0, cluster_allow_replica_migration="no", sync_replication=sync_replication, **options)
         self.addCleanup(self.cluster.stop)
         self.cluster.start().create(replicas=0)
         first, *self.voters = self.cluster.servers
@@ -80,7 +80,12 @@ class Elections(ShardTest):
         self.assert_serves_new_value(primary, replica)
 
     def test_a_backup_on_a_new_volume_beats_a_flushed_replica(self):
-        primary, replica = self.start([None, None])
+        self.restore_after_a_flush(*self.start([None, None]))
+
+    def test_it_does_so_with_the_default_replication_too(self):
+        self.restore_after_a_flush(*self.start([None, None], sync_replication=None))
+
+    def restore_after_a_flush(self, primary, replica):
         self.write("new", primary, replica)
         primary.ask("SAVE")
         primary.ask("CLUSTER", "SAVECONFIG")
@@ -94,6 +99,7 @@ class Elections(ShardTest):
         primary.kill()
         primary.start()
         self.assert_serves_new_value(primary)
+        wait_reply(replica, "DBSIZE", b":1\r\n")
 
     def test_doctor_names_the_command_if_a_successor_is_missing_after_a_full_stop(self):
         old, new = self.start([None, None], save=[3600, 1])
@@ -113,8 +119,10 @@ class Elections(ShardTest):
 
 
 class MixedShards(ShardTest):
+    """The Redis replica keeps these shards asynchronous."""
+
     def test_the_newest_history_beats_a_higher_offset(self):
-        old, new, other = self.start([None, OLDER, None], cluster_replica_validity_factor=0)
+        old, new, other = self.start([None, OLDER, None], sync_replication=None, cluster_replica_validity_factor=0)
         for server in (old, new, other):
             self.block_syncs(server)
         old.ask("SET", "b", "x" * 50000)
@@ -127,7 +135,7 @@ class MixedShards(ShardTest):
         self.assert_serves_new_value(old, other)
 
     def test_offsets_decide_against_an_older_server(self):
-        primary, older, lagging = self.start([None, OLDER, None])
+        primary, older, lagging = self.start([None, OLDER, None], sync_replication=None)
         for successor, former in ((older, primary), (primary, older)):
             successor.ask("CLUSTER", "FAILOVER")
             self.write("old", successor, former, lagging)

@@ -66,7 +66,8 @@ class Server:
     def command_line(self):
         words = [*self.prefix, self.binary, *self.arguments]
         for name, value in self.options.items():
-            if value is None:
+            # Redis lacks that directive, and always replicates asynchronously.
+            if value is None or ((name, value) == ("sync-replication", "no") and self.binary == reference_binary()):
                 continue
             values = value if isinstance(value, (list, tuple)) else [value]
             words += [f"--{name}", *(str(each) for each in values)]

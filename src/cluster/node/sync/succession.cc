@@ -1,6 +1,7 @@
 #include "succession.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -143,8 +144,18 @@ Succession::Action Succession::choose_among_members(Now now) {
     yield_to_fit_member(now);
   if (is_yielding(now.mono) || now.mono - *vacant_since_ < delay) return Action::kWait;
   if (records.is_member() && own.data.can_be_elected && data_.is_whole) return Action::kFailOver;
+  if (best_other && prefers_placed_file_to(*best_other)) return Action::kRestore;
   if (best_other) copy_from(*best_other, now);
   return Action::kWait;
+}
+
+// Rule A6 for a member that has kept running. To restore a primary, an operator forbids its replicas to fail
+// over and restarts it with the file. Copying their empty dataset would undo that.
+bool Succession::prefers_placed_file_to(const Candidate& member) const {
+  const ShardRecords& records = uses_.records;
+  return self().is_primary() && records.record()->primary().node == self().id && !records.is_member() &&
+         uses_.reports.own().is_placed && !member.data.can_be_elected &&
+         std::as_const(uses_.reports).peer(member.member.node).automatic.is_empty;
 }
 
 void Succession::yield_to_fit_member(Now now) {
@@ -203,13 +214,15 @@ void Succession::copy_from(const Candidate& source, Now now) {
 // proposal is interrupted and only chosen much later.
 void Succession::propose_self(Action action, bool is_forced, Now now) {
   ShardRecords& records = uses_.records;
-  // Rules 6 and 10: the proposer is a member or the winner of a recovery, or has copied the data of one.
-  SKEIN_ASSERT(records.is_member() || copy_source_ ||
+  // Rules 6 and 10: the proposer is a member or the winner of a recovery, has copied the data of one, or
+  // restores a placed file.
+  SKEIN_ASSERT(records.is_member() || copy_source_ || action == Action::kRestore ||
                (recovery_ && recovery()->wait == RecoveryWait::kNone && recovery()->winner == self().id));
   insync::Record next = *records.record();
   next.term = records.random_number();
   if (action == Action::kFailOver || (recovery_ && recovery_->decision().has_proof)) proven_term_ = next.term;
-  const bool drops_members = action == Action::kRecover && recovery_ && recovery_->decision().drops_members;
+  const bool drops_members = action == Action::kRestore ||
+                             (action == Action::kRecover && recovery_ && recovery_->decision().drops_members);
   std::erase_if(next.members, [&](const insync::Member& member) {
     return member.node == self().id || drops_members || !uses_.candidates.may_be_intact(member, now.mono);
   });
@@ -249,6 +262,12 @@ void Succession::keep_restarted_replicas(Action action, insync::Record& next) co
 }
 
 void Succession::log_proposal(Action action, Now now) {
+  if (action == Action::kRestore) {
+    return uses_.decisions.decide(
+        EventLevel::kWarning, "kSyncRecovery",
+        "This node has loaded a restored file, and its in-sync replicas have no keys, so it proposes itself as primary",
+        now);
+  }
   if (action != Action::kRecover || !recovery_) {
     return uses_.decisions.decide(
         EventLevel::kWarning, "kSyncFailover",

@@ -64,11 +64,12 @@ class Succession final : public Part {
 
  private:
   using Candidate = Candidates::Candidate;
-  enum class Action : std::uint8_t { kWait, kFailOver, kRecover };
+  enum class Action : std::uint8_t { kWait, kFailOver, kRecover, kRestore };
 
   [[nodiscard]] bool seems_down(const insync::Record& record) const;
   [[nodiscard]] Action fill_vacancy(Now now);
   [[nodiscard]] Action choose_among_members(Now now);
+  [[nodiscard]] bool prefers_placed_file_to(const Candidate& member) const;
   void yield_to_fit_member(Now now);
   [[nodiscard]] Action recover(Now now);
   void keep_restarted_replicas(Action action, insync::Record& next) const;
