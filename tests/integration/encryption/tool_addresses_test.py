@@ -20,6 +20,7 @@ from testbed.backups import load_balancer  # noqa: E402
 from testbed.clusters import have_agreed  # noqa: E402
 from testbed.groups import Group, ask_in  # noqa: E402
 from testbed.live_copy import Copy  # noqa: E402
+from testbed.resp import texts  # noqa: E402
 from testbed.tls import Authority, TlsCluster, home, tls_server, usual  # noqa: E402
 from testbed.waiting import patience  # noqa: E402
 
@@ -81,7 +82,7 @@ class Urls(ToolTest):
         self.assertIn("only the source", self.tool("--copy", source.address, f"redis://{target.address}/2", status=1))
         self.assertIn("only the source", self.back_up(url, status=1))
         self.tool("--copy", url, target.address, "--cutover")
-        self.assertEqual([b"two"], target.ask("KEYS", "*"))
+        self.assertEqual(["two"], texts(target.ask("KEYS", "*")))
 
     def test_neither_an_error_nor_the_process_list_shows_the_password(self):
         source, target = self.enterContext(Server(password=SECRET)), self.enterContext(Server())
@@ -175,7 +176,7 @@ class AnnouncedNames(ToolTest):
         (first, second), target = self.start_shards(is_behind_name=True), self.enterContext(Server())
         self.tool("--copy", f"rediss://{first.address}", target.address, "--cacert", home().certificate, "--cutover", "--fence")
         self.assertEqual(2, target.ask("DBSIZE"))
-        self.assertEqual(b"1000", second.ask("CONFIG", "GET", "min-replicas-to-write")[1])
+        self.assertEqual("1000", texts(second.ask("CONFIG", "GET", "min-replicas-to-write"))[1])
 
     def test_the_ip_address_is_used_if_the_name_leads_to_another_node(self):
         hosts = ("127.0.0.1", "127.0.0.2", "127.0.0.3")  # All nodes have the same port, so `localhost` leads to the first.
