@@ -1104,8 +1104,8 @@ plant(cluster/node/state/sync_policy.cc
   [[if (voter_since >= ]]
   [[if ((voter_since && sim::has_auto_bug("measure_only_replicas")) || voter_since >= ]])
 plant(cluster/node/state/sync_policy.cc
-  [[data_.replicas_syncing > 0]]
-  [[(data_.replicas_syncing > 0 && !sim::has_auto_bug("turn_on_during_full_sync"))]])
+  [[data_.replicas_syncing == 0]]
+  [[(data_.replicas_syncing == 0 || sim::has_auto_bug("turn_on_during_full_sync"))]])
 plant(cluster/node/failover/sync_exits.cc
   [[  end_series(cause, now);]]
   [[  end_series(cause, now);

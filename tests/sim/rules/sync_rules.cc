@@ -224,6 +224,8 @@ void SyncRules::after_step(const Host& host) {
   if (record != nullptr &&
       (host.node().recovery.is_holding_back() || host.node().views.recovery_state() != "none"))
     versions_[&host] = version_of(host.data().data());
+  // A replica can move to a shard that has never turned on.
+  if (record == nullptr && automatic_) seen_.erase(&host);
   if (record == nullptr) return;
   const insync::RecordId former = std::exchange(seen_[&host], record->id);
   if (former == record->id) return;

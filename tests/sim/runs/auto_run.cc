@@ -132,7 +132,10 @@ SeedRun run(Seed seed, bool fails_test) {
   shape.min_sync_replicas = 0;
   const std::vector<Trait> traits = draw_traits(random);
   Sim sim(seed, Witness::Depth::kLight);
-  Trouble trouble(sim, random.next(), draw_sync_faults(random, shape));
+  std::vector<FaultKind> faults = draw_sync_faults(random, shape);
+  // TCP repeats no packet. The answer to a repeated ping would make a far node seem near.
+  if (std::ranges::contains(traits, Trait::kFar)) std::erase(faults, FaultKind::kRepeat);
+  Trouble trouble(sim, random.next(), std::move(faults));
   const Cluster cluster = sim.cluster(shape, [&](Host& host) {
     if (traits.empty() || !random.one_in(4)) return;
     const Trait trait = traits[random.below(traits.size())];

@@ -170,6 +170,15 @@ void only_member_is_lost(SyncStage& stage) {
   require_service(stage, stage.replica, 6s);
 }
 
+void only_member_loads_slowly(SyncStage& stage) {
+  continue_alone(stage);
+  stage.primary.kill();
+  stage.sim.network().mend_all();
+  stage.primary.set_load_time(20s);
+  stage.primary.start();
+  require_service(stage, stage.replica, 12s);
+}
+
 void outdated_replica_is_forced(SyncStage& stage) {
   continue_alone(stage);
   stage.primary.lose_power();
@@ -276,9 +285,9 @@ void series_begins_in_a_partition(SyncStage& stage) {
   set_sync_mode(stage.primary, SyncMode::kNo);
   await_automatic_state(stage.sim);
   stage.sim.run_for(2s);
-  stage.sim.cut_off(stage.primary.id());
   set_sync_mode(stage.primary, SyncMode::kAuto);
-  await_step(stage, [&] { return record_at(stage.primary).is_on; }, 1s);
+  await_step(stage, [&] { return record_at(stage.primary).is_on; }, 2s, 50us);
+  stage.sim.cut_off(stage.primary.id());
   require_service(stage, stage.replica, 10s);
 }
 
@@ -349,12 +358,12 @@ void lost_acceptors_choose_a_successor(SyncStage& stage) {
 
 // Rule A6.
 
-void restore_emptied_shard(SyncStage& stage, Host& target) {
+void restore_emptied_shard(SyncStage& stage, Host& target, bool stops_replica = true) {
   const Dataset backup = stage.primary.data().data().to_file();
   stage.primary.data().empty();
   stage.sim.run_for(1s);
   stage.primary.stop_cleanly();
-  stage.replica.stop_cleanly();
+  if (stops_replica) stage.replica.stop_cleanly();
   target.place_file(backup);
   stage.sim.heal();
   const auto is_restored = [&] {
@@ -365,6 +374,11 @@ void restore_emptied_shard(SyncStage& stage, Host& target) {
 
 void file_is_placed_on_the_primary(SyncStage& stage) { restore_emptied_shard(stage, stage.primary); }
 void file_is_placed_on_the_replica(SyncStage& stage) { restore_emptied_shard(stage, stage.replica); }
+
+void file_is_placed_beside_a_running_replica(SyncStage& stage) {
+  forbid_failover(stage.replica);
+  restore_emptied_shard(stage, stage.primary, false);
+}
 
 ClusterShape shard(std::uint32_t replicas, milliseconds node_timeout = 2s) {
   return {.replicas_each = replicas,
@@ -384,6 +398,7 @@ std::span<const SyncScenario> list() {
       {"objection_ends_during_a_full_sync", shard(2), objection_ends_during_a_full_sync},
       {"last_replica_stalls_twice", shard(1, 5s), last_replica_stalls_twice},
       {"only_member_is_lost", shard(1), only_member_is_lost, exemption::kSyncEnded},
+      {"only_member_loads_slowly", shard(1), only_member_loads_slowly, exemption::kSyncEnded},
       {"outdated_replica_is_forced", shard(1), outdated_replica_is_forced, exemption::kSyncEnded},
       {"strict_member_is_lost", shard(1), strict_member_is_lost},
       {"only_member_has_returned", shard(1, 5s), only_member_has_returned, exemption::kSyncEnded},
@@ -401,6 +416,7 @@ std::span<const SyncScenario> list() {
       {"lost_acceptors_choose_a_successor", shard(1, 5s), lost_acceptors_choose_a_successor},
       {"file_is_placed_on_the_primary", shard(1), file_is_placed_on_the_primary},
       {"file_is_placed_on_the_replica", shard(1), file_is_placed_on_the_replica},
+      {"file_is_placed_beside_a_running_replica", shard(1), file_is_placed_beside_a_running_replica},
   });
   return kScenarios;
 }
@@ -417,8 +433,9 @@ std::optional<std::string> run_missed_first_record(std::uint64_t seed) {
   });
   Host& primary = sim.host(HostId{0});
   sim.run_for(seconds{2});
-  sim.cut_one_way(primary.id(), HostId{3});
   set_sync_mode(primary, SyncMode::kAuto);
+  sim.run_until([&] { return primary.node().sync.shard_record() != nullptr; }, seconds{2}, microseconds{50});
+  sim.cut_one_way(primary.id(), HostId{3});
   sim.run_for(milliseconds{300});
   if (sim.host(HostId{1}).node().sync.shard_record(primary.node_id()) == nullptr)
     sim.journal().violation("the scenario has missed a step");
