@@ -24,8 +24,10 @@ from testbed.sync import OK, configure, pause, request, wait_finding, wait_info,
 class Shard(unittest.TestCase):
     """The key b belongs to `primary`. Two other primaries vote."""
 
+    sync_replication = None
+
     def setUp(self):
-        self.cluster = self.enterContext(Cluster(count=4, repl_diskless_sync_delay=0, appendonly="yes"))
+        self.cluster = self.enterContext(Cluster(count=4, repl_diskless_sync_delay=0, appendonly="yes", sync_replication=self.sync_replication))
         self.primary, self.voter, _, self.replica = servers = self.cluster.servers
         for epoch, (server, slots) in enumerate(zip(servers, [(0, 4000), (4001, 8000), (8001, 16383)]), 1):
             server.ask("CLUSTER", "SET-CONFIG-EPOCH", epoch)
@@ -60,6 +62,11 @@ class Flaws(Shard):
         self.assertIn("is not fit to take over", self.primary.log())
         wait_reply(self.primary.start(), "SET b written", OK)
 
+    def test_a_flawed_replica_takes_over_if_its_stopped_primary_stays_away(self):
+        self.shrink_replica()
+        self.assertEqual(0, self.primary.terminate())
+        wait_reply(self.replica, "GET b", b"$4\r\nkept")
+
     def test_a_primary_without_persistence_hands_over_anyway(self):
         self.primary.ask("CONFIG", "SET", "appendonly", "no")
         self.shrink_replica()
@@ -90,7 +97,13 @@ class Flaws(Shard):
         wait_reply(fit, "SET b written", OK)
 
 
+class AsynchronousFlaws(Flaws):
+    sync_replication = "no"
+
+
 class Restarts(Shard):
+    sync_replication = "no"
+
     def load_slowly(self, seconds):
         for number in range(600):
             self.primary.ask("SET", f"{{b}}{number}", "x" * 1000)
@@ -119,7 +132,13 @@ class Restarts(Shard):
         self.restore_disks_of_different_times()
 
     def test_restored_synchronous_nodes_do_too(self):
-        configure(self.cluster.servers, "sync-replication", "yes")
+        self.restore_synchronous_disks("yes")
+
+    def test_restored_nodes_with_the_default_replication_do_too(self):
+        self.restore_synchronous_disks("auto")
+
+    def restore_synchronous_disks(self, mode):
+        configure(self.cluster.servers, "sync-replication", mode)
         wait_info(self.primary, sync_replication_state="on", sync_replicas_in_sync="1")
         self.restore_disks_of_different_times()
 

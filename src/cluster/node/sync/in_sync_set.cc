@@ -344,7 +344,7 @@ void InSyncSet::find_joiners(MonoTime now) {
     const auto& status = uses_.reports.peer(node.id).status;
     if (!status || status->own.shard != record.id.shard) return;
     const insync::Member member{node.id, status->incarnation};
-    if (data_.stops_with_data && has_closed_port(member)) return;
+    if (data_.stops_with_data && is_unwanted_successor(member)) return;
     if (record.has(member) || contains_member(joining_, member) || problem_of(member) != Problem::kNone ||
         !tracker_.keeps_up(member.incarnation, std::max<nanoseconds>(lag_limit() / 2, 2 * kClusterTick)))
       return;
@@ -382,10 +382,14 @@ bool InSyncSet::keeps_members_at_shutdown() const {
          (!uses_.mf_state.is_yielding() || count_replicas_in_sync() == 0);
 }
 
-// A replica that is stopping, or that this node cannot reach on the bus either, does not count.
-bool InSyncSet::has_closed_port(const insync::Member& member) const {
+// Returns whether a short stop of the shard is better than this member's promotion. An automatic shard still
+// promotes it if this node stays away (rule A3), so any flaw counts there. A replica that is stopping, or
+// that this node cannot reach on the bus either, does not count.
+bool InSyncSet::is_unwanted_successor(const insync::Member& member) const {
   const NodeIndex index = topology_.find(member.node);
-  return !index.is_none() && conditions_.obstacle_of(index) == Obstacle::kClientPort &&
+  if (index.is_none()) return false;
+  const Obstacle obstacle = conditions_.obstacle_of(index);
+  return (uses_.policy.is_automatic() ? is_flaw(obstacle) : obstacle == Obstacle::kClientPort) &&
          links(index).accepts_connections() && tracker_.is_connected(member.incarnation) &&
          !uses_.reports.is_stopping(member.node);
 }
@@ -396,7 +400,7 @@ bool InSyncSet::has_only_closed_successors() const {
   const auto replicas = std::span(uses_.records.record()->members).subspan(1);
   for (const insync::Member& member : replicas) {
     const NodeIndex index = topology_.find(member.node);
-    if (has_closed_port(member)) {
+    if (is_unwanted_successor(member)) {
       ++closed;
     } else if (!index.is_none() && conditions_.obstacle_of(index) != Obstacle::kForbidden) {
       return false;
@@ -490,7 +494,7 @@ insync::Record InSyncSet::choose_next_record() const {
   }
   remove_members(next);
   if (data_.stops_with_data && has_only_closed_successors())
-    std::erase_if(next.members, [&](const insync::Member& member) { return has_closed_port(member); });
+    std::erase_if(next.members, [&](const insync::Member& member) { return is_unwanted_successor(member); });
   next.claim = lists_nodes_ && next.is_on ? uses_.own_claim.next_claim() : std::nullopt;
   if (next.members.size() == 1 && !next.claim) {
     next.acceptors = {self().id};

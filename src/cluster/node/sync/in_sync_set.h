@@ -87,9 +87,9 @@ class InSyncSet final : public Part {
   // Returns whether replies are waiting for a commit that can be expected soon.
   [[nodiscard]] bool has_pending_commits() const;
   [[nodiscard]] bool may_hand_over_to(const NodeId& replica) const;
-  // Returns whether every member that could replace this primary has an unreachable client port, and
-  // min-sync-replicas allows removing them. A stopping primary does that, because the members would otherwise
-  // replace it even if it restarts at once.
+  // Returns whether every member that could replace this primary has an unreachable client port, or any flaw
+  // in an automatic shard, and min-sync-replicas allows removing them. A stopping primary does that, because
+  // the members would otherwise replace it even if it restarts at once.
   [[nodiscard]] bool has_only_closed_successors() const;
   [[nodiscard]] Problem problem_of(const insync::Member& member) const;
   [[nodiscard]] bool is_connected(const NodeId& replica) const;
@@ -143,7 +143,7 @@ class InSyncSet final : public Part {
   void find_joiners(MonoTime now);
   void delay_rejoin(const insync::Member& member, MonoTime now);
   [[nodiscard]] bool keeps_members_at_shutdown() const;
-  [[nodiscard]] bool has_closed_port(const insync::Member& member) const;
+  [[nodiscard]] bool is_unwanted_successor(const insync::Member& member) const;
   [[nodiscard]] bool keeps_predecessor(const insync::Member& member) const;
   [[nodiscard]] insync::Record choose_next_record() const;
   void probe_acceptors(Now now);
