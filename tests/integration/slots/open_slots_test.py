@@ -26,6 +26,7 @@ class HalfMoved(unittest.TestCase):
                                            "enable-debug-command": "local"}).start()
         self.addCleanup(self.cluster.stop)
         self.cluster.create(replicas=1)
+        self.cluster.settle()
         self.source, self.target, _ = self.cluster.servers[:3]
 
     def replica_of(self, primary):
@@ -121,7 +122,7 @@ class HalfMoved(unittest.TestCase):
         bystanders = [server for server in self.cluster.servers
                       if server not in (self.source, self.target) and primary_in_cluster(server) == "-"]
         with self.target.connect() as client:
-            # Without them there is no majority, and the election lasts.
+            # Without them there is no majority, and the failover lasts.
             halted = [self.source, *bystanders]
             for server in halted:
                 server.signal(19)  # SIGSTOP
@@ -129,7 +130,7 @@ class HalfMoved(unittest.TestCase):
                 heir.ask("CLUSTER", "FAILOVER")
                 wait_until(lambda: "Manual failover requested by replica" in self.target.log(), 5, "the target to yield")
                 client.send(request_bytes("CLUSTER", "SETSLOT", self.slot, "NODE", target))
-                wait_until(lambda: "Starting a failover election" in heir.log(), 5, "the election")
+                wait_until(lambda: "proposes itself" in heir.log(), 5, "the replica's proposal")
             finally:
                 for server in halted:
                     server.signal(18)  # SIGCONT

@@ -331,7 +331,7 @@ class DryRuns(Rebalancing):
         self.assertIn(third.address, self.problems("DRAIN"))
 
     def test_a_disconnected_replica(self):
-        self.start()
+        self.start(sync_replication="no")  # A synchronous source waits only for its in-sync set.
         replica = self.disconnect_replica(self.source)
         self.assertRegex(self.problems("DRAIN", "FORCE"), f"{self.source.address}.*is not connected")
         self.source.ask("CLUSTER", "DRAIN", "FORCE")

@@ -1,3 +1,6 @@
+#include <algorithm>
+#include <utility>
+
 #include <fmt/format.h>
 
 #include <skein/cluster/topology/slot_ranges.h>
@@ -426,7 +429,13 @@ void Claims::note_successor(NodeIndex former, NodeIndex successor, MonoTime now)
     uses_.roles.log_new_primary(successor);
     return uses_.roles.become_replica_of(successor, Successor::kHeir, now);
   }
-  if (before.has_failed() || before.slot_count == 0) uses_.moves.redirect_open_slots(former, successor);
+  // A synchronous replica takes over before its primary is marked FAIL. Its claim cannot take the slots that
+  // this node is importing from that primary, so they do not count.
+  const auto imported = std::ranges::count_if(topology_.importing(), [&](const OpenSlot& open) {
+    return open.other == former && topology_.owner(open.slot) == former;
+  });
+  if (before.has_failed() || std::cmp_equal(before.slot_count, imported))
+    uses_.moves.redirect_open_slots(former, successor);
 }
 
 // Returns whether this node was recently restarted, stalled or partitioned. If not, a replica that turns into
