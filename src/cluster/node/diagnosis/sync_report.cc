@@ -33,7 +33,7 @@ constexpr std::string_view kSyncOverride =
     "If that is impossible, run CLUSTER FAILOVER TAKEOVER on the node of the shard that has the most data. "
     "Acknowledged writes that this node lacks are then lost";
 constexpr std::string_view kAutomaticFailover =
-    "Otherwise a replica that has synced recently takes over by itself, once most primaries have marked the primary FAIL. "
+    "Otherwise a replica that has synced recently takes over by itself after about cluster-node-timeout, if it reaches most primaries. "
     "If none does, run CLUSTER FAILOVER FORCE on the replica that has the most data. "
     "In both cases, the acknowledged writes that this replica lacks are lost";
 
@@ -195,10 +195,15 @@ void SyncReport::check_own_primary(Findings& found, MonoTime now) const {
     std::string fix = wait.fix;
     if (recovery->wait == RecoveryWait::kMember && recovery->limit && uses_.policy.is_automatic())
       fix += ", and the acknowledged writes that no other node has are lost";
-    if (!recovery->limit) fix += fmt::format(". {}", kSyncOverride);
-    if (recovery->wait == RecoveryWait::kMember && !recovery->limit)
-      fix +=
-          ". If the shard may lose writes, as a cache may, sync-recovery-timeout ends this wait automatically";
+    if (!recovery->limit && recovery->awaited == records.record()->primary().node &&
+        may_end_series(*records.record())) {
+      fix += fmt::format(". {}", kAutomaticFailover);
+    } else if (!recovery->limit) {
+      fix += fmt::format(". {}", kSyncOverride);
+      if (recovery->wait == RecoveryWait::kMember)
+        fix +=
+            ". If the shard may lose writes, as a cache may, sync-recovery-timeout ends this wait automatically";
+    }
     add((up.empty() && down.empty() ? "all members of its in-sync set have restarted, and " : "") +
             wait.cause,
         fix);
