@@ -44,8 +44,8 @@ inline constexpr Exemption kSyncTakeover{"lost: TAKEOVER overrode the in-sync se
 inline constexpr Exemption kSyncResharding{"lost: key-by-key resharding under faults", {.seeds = 2}};
 // These apply only with `sync-replication auto`.
 inline constexpr Exemption kSyncEnded{"lost: the only member had failed (rule A3)",
-                                      {.seeds = 10, .writes = 1}};
-inline constexpr Exemption kSyncLongWait{"lost: the wait for a member had ended (rule A4)", {.seeds = 5}};
+                                      {.seeds = 5, .writes = 0.5}};
+inline constexpr Exemption kSyncLongWait{"lost: the wait for a member had ended (rule A4)", {.seeds = 1}};
 
 // Reasons why a read may miss a write that is not lost.
 inline constexpr Exemption kStaleWhileOff{"stale: sync-replication was off or pending", {.seeds = 1}};

@@ -27,7 +27,7 @@ TEST(AutoSeeds, OneFaultLosesNothing) {
 
 TEST(AutoSeeds, AShardSurvivesOneFaultWhileItTurnsOnOrOff) {
   const auto sum = run_seeds(kAutoSeedsInCi, [](Seed seed) { return run_switching_fault_seed(seed); },
-                             {{exemption::kSyncOff.name, {.seeds = 50}}});
+                             {{exemption::kSyncOff.name, {.seeds = 20}}});
   if (!sum) return;
   EXPECT_GE(sum->count(EventKind::kTurnedOff), sum->seeds / 2);
   EXPECT_GE(sum->count(EventKind::kSeriesEnded), sum->seeds / 20);
@@ -36,15 +36,20 @@ TEST(AutoSeeds, AShardSurvivesOneFaultWhileItTurnsOnOrOff) {
 
 TEST(AutoSeeds, MixedSettingsConvergeWithoutASecondPrimary) {
   const auto sum = run_seeds(kAutoSeedsInCi, [](Seed seed) { return run_mixed_seed(seed); },
-                             {{exemption::kSyncOff.name, {.seeds = 30}}});
+                             {{exemption::kSyncOff.name, {.seeds = 22}}});
   if (!sum) return;
   EXPECT_GE(sum->count(EventKind::kProtectedWrite), sum->count(EventKind::kWrite) / 2);
   EXPECT_GE(sum->count(EventKind::kElectionWon), sum->seeds);
   EXPECT_GE(sum->count(EventKind::kTurnedOff), sum->seeds / 4);
 }
 
+// The first three limits are twice those of AvailabilitySeeds, where only every other seed is synchronous.
 TEST(AutoSeeds, AShardServesWhereRedisWould) {
-  const auto sum = run_seeds(kAutoSeedsInCi, run_automatic_availability_seed);
+  const auto sum = run_seeds(kAutoSeedsInCi, run_automatic_availability_seed,
+                             {{exemption::kSyncAllMembersLost.name, {.seeds = 70, .writes = 16}},
+                              {exemption::kSyncRecoveryTimeout.name, {.seeds = 8}},
+                              {exemption::kAbsentFromRecovery.name, {.seeds = 30}},
+                              {exemption::kSyncLongWait.name, {.seeds = 15}}});
   if (!sum) return;
   EXPECT_GE(sum->count(EventKind::kShardServed), sum->count(EventKind::kShardChecked) * 3 / 4);
   EXPECT_GE(sum->count(EventKind::kRecovery), sum->seeds / 2);
