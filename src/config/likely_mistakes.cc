@@ -26,6 +26,9 @@ std::vector<LikelyMistake> find_likely_mistakes(const LoadedConfig& loaded) {
   if (!settings.is_on_bus() && !settings.cluster_seeds.empty())
     found.push_back(
         {"cluster-seeds", "cluster-seeds has no effect without cluster-enabled yes or group-name"});
+  if (settings.cluster_enabled && settings.sync_replication == SyncMode::kAuto &&
+      settings.min_sync_replicas > 0)
+    found.push_back({"min-sync-replicas", "min-sync-replicas has no effect without sync-replication yes"});
   // ACL rules can give the default user several passwords.
   const bool has_acl_rules = !loaded.user_lines.empty() || !settings.aclfile.empty();
   if (settings.is_on_bus() && !has_acl_rules && settings.masteruser.empty() &&

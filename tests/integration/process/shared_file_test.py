@@ -125,6 +125,7 @@ class SharedFile(unittest.TestCase):
                 ([*cluster, "--bind", "127.0.0.1", "--cluster-seeds", "192.0.2.1:6379"], "bind lists only loopback"),
                 ([*cluster, "--cluster-seeds", "127.0.0.1:1", "127.0.0.1:1"], "127.0.0.1:1 twice"),
                 ([*cluster, "--requirepass", "one", "--masterauth", "two"], "masterauth differs"),
+                ([*cluster, "--min-sync-replicas", 1], "no effect without sync-replication yes"),
                 ([*cluster, "--cluster-secret", "#" + secret], "is taken as a secret"),
                 (["--maxmemory", 4], "less than 1MB"), (["--maxmemory", "900000gb"], "the kernel may kill")):
             self.assertIn(text, self.check(*options))

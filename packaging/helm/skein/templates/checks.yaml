@@ -10,8 +10,8 @@
   {{- if or (lt $pods 3) (gt $pods 256) }}
     {{- fail (printf "A cluster needs 3 to 256 pods, but cluster.shards and cluster.replicas give %d" $pods) }}
   {{- end }}
-  {{- if and (has (get $config "sync-replication") (list "no" false)) (ne (get $config "cluster-quorum" | toString) "primaries") }}
-    {{- fail "config.sync-replication=no also needs config.cluster-quorum=primaries" }}
+  {{- if and (has (get $config "sync-replication") (list "no" "auto" false)) (ne (get $config "cluster-quorum" | toString) "primaries") }}
+    {{- fail "config.sync-replication=no or auto also needs config.cluster-quorum=primaries" }}
   {{- end }}
   {{- if not (or .Values.persistence.enabled .Values.cluster.replicas) }}
     {{- fail "A cluster without volumes needs cluster.replicas of at least 1, because a restarted pod would lose its slots" }}
