@@ -347,7 +347,10 @@ class Run:
 def run_seed(seed):
     """Returns the events, the outcome, a detail, and the commands that have succeeded."""
     with contextlib.ExitStack() as stack:
-        run = Run(seed, stack)
+        try:
+            run = Run(seed, stack)
+        except Exception as error:
+            return ["the servers could not be set up"], "FAILED", repr(error), set()
         try:
             failure = run.run()
             return run.events, "exit 1" if failure else "equal", failure or "", run.writer.succeeded
