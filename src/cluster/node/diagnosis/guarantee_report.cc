@@ -70,7 +70,7 @@ std::string advise_on_guarantee(insync::Guarantee state, std::string_view nodes)
   constexpr std::string_view kAfterExclusion =
       "Such a replica stays asynchronous and is not promoted automatically, so its shard needs another one. "
       "To keep the whole shard asynchronous, set sync-replication no on its nodes";
-  const std::string enable = fmt::format(
+  std::string enable = fmt::format(
       "Upgrade {}, or run CONFIG SET sync-replication auto and CONFIG REWRITE there. A shard becomes synchronous by itself once its primary and replicas have that value",
       nodes);
   switch (state) {
