@@ -24,12 +24,12 @@ std::uint64_t count_text_bytes(const Reply& reply) {
   return bytes;
 }
 
-// Returns the commands that read the length of a value and its first elements. There are none for a type that
-// only DUMP can read.
+// Returns the commands that read the length of a value and a sample of its elements. There are none for a
+// type that only DUMP can read.
 std::vector<BlockingClient::Words> choose_length_commands(std::string_view type, std::string_view key) {
   if (type == "string") return {{"STRLEN", key}};
   if (type == "list") return {{"LLEN", key}, {"LRANGE", key, "0", "0"}};
-  if (type == "zset") return {{"ZCARD", key}, {"ZRANGE", key, "0", "0"}};
+  if (type == "zset") return {{"ZCARD", key}, {"ZRANDMEMBER", key, "3"}};
   if (type == "set") return {{"SCARD", key}, {"SSCAN", key, "0", "COUNT", "1"}};
   if (type == "hash") return {{"HLEN", key}, {"HSCAN", key, "0", "COUNT", "1"}};
   if (type == "stream") return {{"XLEN", key}, {"XRANGE", key, "-", "+", "COUNT", "1"}};

@@ -32,7 +32,7 @@ using KeySizes = std::vector<std::optional<std::uint64_t>>;
 
 // Uses MEMORY USAGE if the node has it, and otherwise estimate_contents().
 [[nodiscard]] Result<KeySizes> measure_keys(SourceNode& node, int db, std::span<const std::string_view> keys);
-// Estimates the bytes of the keys' names and elements, from their lengths and their first elements.
+// Estimates the bytes of the keys' names and elements, from their lengths and a few of their elements.
 [[nodiscard]] Result<KeySizes> estimate_contents(SourceNode& node, int db,
                                                  std::span<const std::string_view> keys);
 

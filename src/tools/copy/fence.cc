@@ -114,11 +114,11 @@ Result<void> Fence::rehearse() {
     if (!node.is_current) continue;
     for (const Setting& setting : node.settings) {
       if (setting.is_shared && !node.is_primary) continue;
-      // CLUSTER APPLY records even an unchanged value, so a dry run sends an invalid one.
-      const bool is_probe = setting.is_shared && context_.options.is_dry_run;
+      // CLUSTER APPLY records even an unchanged value, so it gets an invalid one.
       const std::string_view value = node.is_fenced ? setting.fenced : setting.original;
-      const auto done = run(node, setting.command(is_probe ? "invalid" : value));
-      if (!done && (!is_probe || is_unavailable_command(done.error()))) return done.error().within(name);
+      const auto done = run(node, setting.command(setting.is_shared ? "invalid" : value));
+      if (!done && (!setting.is_shared || is_unavailable_command(done.error())))
+        return done.error().within(name);
     }
   }
   return {};

@@ -14,7 +14,7 @@ class Fence {
   // that an interrupted copy has fenced counts as fenced by this one. An unreachable replica causes a
   // warning.
   Result<void> prepare(Source& source);
-  // Tests the permissions by setting the current values.
+  // Tests the permissions without changing a setting.
   Result<void> rehearse();
   // Adds the original settings to the context's marker, which must be written before raise().
   void record();

@@ -102,7 +102,19 @@ Result<void> Session::poll(LayoutCheck check) {
   return target_.write_marker();
 }
 
+// A failure has been reported already, and does not stop the copy, because the node may be a dead replica.
+void Session::retry_lift() {
+  if (has_fenced_ || !fence_.is_raised()) return;
+  const MonoTime began_at = read_boot_clock();
+  if (began_at < lift_due_at_) return;
+  if (fence_.lift()) print_line("The fence is lifted");
+  // The timeouts of an unreachable node must leave most of the time to the copy.
+  const MonoTime now = read_boot_clock();
+  lift_due_at_ = now + seconds{1} + 2 * (now - began_at);
+}
+
 Result<void> Session::wait(milliseconds time) {
+  retry_lift();
   if (auto waited = context_.console.wait(std::min(time, kPollInterval)); !waited) return waited;
   return read_boot_clock() - polled_at_ >= kPollInterval ? poll(LayoutCheck::kSlots) : Result<void>();
 }
@@ -380,14 +392,17 @@ Result<std::string> Session::cut_over() {
   }
   if (!waited) return waited.error();
   if (!*waited) return std::string(kLapsed);
-  // A worker may have started during these waits.
+  if (context_.options.fences) ready = fence_.prepare(source_);
+  if (!ready) return ready.error();
+  // These steps can take long, so a worker may have started, or the operator may have left.
   if (auto polled = poll(LayoutCheck::kSlots); !polled) return polled.error();
   if (!have_workers_stopped()) return std::string("a worker has become active");
+  if (context_.console.lapse_request("the copy has needed that long to catch up"))
+    return std::string(kLapsed);
   seeks_workers_ = false;
   if (context_.options.fences) {
-    ready = fence_.prepare(source_);
-    if (ready) fence_.record();
-    if (ready) ready = target_.write_marker();
+    fence_.record();
+    ready = target_.write_marker();
     if (!ready) return ready.error();
     print_line("Fencing the source" + fence_.describe_undo(false));
     context_.console.enter(State::kCutover);

@@ -32,6 +32,8 @@ class Session {
   Result<void> poll(LayoutCheck check);
   // Waits for a signal or for at most `time`, and polls if that is due.
   Result<void> wait(milliseconds time);
+  // Lifts a fence that could not be lifted after an earlier cutover, if another attempt is due.
+  void retry_lift();
   void update_estimate();
 
   Result<void> scan();
@@ -78,6 +80,7 @@ class Session {
   Target target_;
   KeyCopier copier_;
   MonoTime polled_at_{};
+  MonoTime lift_due_at_{};
   milliseconds poll_time_{0};
   std::chrono::nanoseconds held_time_{0};
   CallCounts writes_before_scan_;

@@ -497,6 +497,19 @@ class Cutover(Pair):
         self.assertRegex(self.at_fence(lambda _: self.target.ask("CONFIG", "RESETSTAT")).finish(), "The fence is lifted\n(.|\n)*state=cutover")
         assert_equal_data([self.source], [self.target])
 
+    def test_a_fence_that_could_not_be_lifted_is_lifted_later(self):
+        def fail_the_cutover(_):
+            # The worker holds up the next cutover.
+            self.enterContext(self.source.connect()).ask("CLIENT", "SETNAME", "bull:worker")
+            self.source.ask("ACL", "SETUSER", "default", "-config|set")
+            self.target.ask("CONFIG", "RESETSTAT")
+        copy = self.at_fence(fail_the_cutover)
+        copy.wait_for("could not be lifted.*Stop the workers")
+        self.assertTrue(is_fenced(self.source))
+        self.source.ask("ACL", "SETUSER", "default", "+config|set")
+        copy.wait_for("The fence is lifted", 15)
+        self.assertFalse(is_fenced(self.source))
+
     def test_resume_after_a_kill_behind_the_fence(self):
         killed = self.at_fence(lambda copy: copy.process.kill())
         killed.wait()
@@ -529,6 +542,9 @@ class Shapes(unittest.TestCase):
         with Group(cluster_secret="s" * 20, cluster_settings="yes") as group, Server(reference_binary()) as target:
             group.primary.ask("CLUSTER", "APPLY", "CONFIG", "SET", "min-replicas-to-write", 1)
             fill(group.primary)
+            version = group.primary.ask("CLUSTER", "SETTINGS", "LIST")
+            self.assertIn("Nothing was written", run_copy(group.primary, group.primary, "--fence", status=1))
+            self.assertEqual(group.primary.ask("CLUSTER", "SETTINGS", "LIST"), version)
             with Copy(group.replicas[0], target, "--fence") as copy:
                 copy.following()
                 old = group.primary

@@ -1,9 +1,10 @@
 #!/usr/bin/python3
-"""Tests what holds up the cutover of --copy, and its terminal. The class Lapse takes a minute, and belongs to the deep suite."""
+"""Tests what holds up the cutover of --copy, and its terminal. The class Lapse takes minutes, and belongs to the deep suite."""
 
 import os
 import re
 import sys
+import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -67,7 +68,15 @@ class Terminal(Pair):
                 self.assertNotIn("\x1b", copy.output)
 
 
-class Lapse(unittest.TestCase):
+class Lapse(Pair):
+    def test_a_slow_preparation_does_not_end_in_the_fence(self):
+        # Each of these requests takes 8 s, which is less than the tool's timeout.
+        steps = [(b"WITHCODE", lambda: None)] * 2 + [(text, lambda: time.sleep(8)) for text in [b"WITHCODE"] + [b"$4\r\nINFO", b"CLIENT"] + [b"CONFIG"] * 4 + [b"$4\r\nINFO"]]
+        copy = self.start("--fence", source=self.intercept(self.source, *steps)).following().cut_over()
+        copy.wait_for("lapsed after 60 s, because the copy has needed", 90)
+        self.assertFalse(is_fenced(self.source))
+        self.finish(copy)
+
     def test_a_request_lapses_whatever_delays_it(self):
         causes = {"the workers have not stopped": ["--fence"], "the writers have not stopped": [],
                   "the scan has not ended": ["--fence", "--max-keys-per-second", 4]}

@@ -135,7 +135,7 @@ TEST(CommandLine, ToolOptionsMayAppearAnywhere) {
 }
 
 TEST(CommandLine, ACopySelectsDatabasesAndKeys) {
-  const CopyOptions copy = parsed({"--copy", "a:1", "b:2", "--source-db", "5,0", "--source-db=2", "--match",
+  const CopyOptions copy = parsed({"--copy", "a:1", "b:2", "--source-db", "7", "--source-db=5,0,2", "--match",
                                    "a*", "--match", "[bc],*", "--exclude", "-x", "--fence-all", "--dry-run"})
                                .copy;
   EXPECT_THAT(copy.source_dbs, testing::ElementsAre(0, 2, 5));
