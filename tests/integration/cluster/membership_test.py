@@ -91,6 +91,23 @@ class LostPrimary(Membership):
         wait_until(lambda: reply(spare, "SET", "b", 1) == b"+OK\r\n", 15, "the slot to be served")
 
 
+class Teardown(unittest.TestCase):
+    def test_each_node_is_flushed_and_reset_in_turn(self):
+        """The last primary has lost its replica and the other voters by then."""
+        for kind in "SOFT", "HARD":
+            with self.subTest(kind), Cluster(repl_diskless_sync_delay=0, cluster_node_timeout=600_000) as cluster:
+                cluster.create()
+                cluster.settle()
+                first, second, last, *replicas = cluster.servers
+                last.ask("SET", "a", 1)
+                for server in first, second:
+                    server.ask("FLUSHALL")
+                for server in first, second, *replicas:
+                    server.ask("CLUSTER", "RESET", kind)
+                last.ask("FLUSHALL")
+                last.ask("CLUSTER", "RESET", kind)
+
+
 class DiscardedData(Membership):
     def synced_replica(self, **options):
         self.primary, replica = self.form([(0, 16383)], 1, **options)

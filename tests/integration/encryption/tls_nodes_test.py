@@ -248,7 +248,11 @@ class SwitchingToTls(unittest.TestCase):
         self.assertNotIn("kShutOut", findings(late))
 
     def test_switch_to_tls_and_back_under_write_load(self):
-        syncs = [server.info("stats")["sync_full"] for server in self.servers]
+        def count_partial_syncs():
+            return sum(int(server.info("stats")["sync_partial_ok"]) for server in self.servers)
+
+        self.cluster.settle()
+        syncs, partial_syncs = [server.info("stats")["sync_full"] for server in self.servers], count_partial_syncs()
         with unharmed(self, self.cluster) as write_on:
             self.config_set_all(write_on, "tls-port", "own", "tls-share-port", "yes", "tls-cluster-accept-plain", "yes")
             self.config_set_all(write_on, "tls-cluster", "yes", "tls-replication", "yes")
@@ -264,7 +268,7 @@ class SwitchingToTls(unittest.TestCase):
             self.config_set_all(write_on, "tls-port", "0")
             self.assertTrue(plain_bus_answers(self.servers[0]))
         self.assertEqual(syncs, [server.info("stats")["sync_full"] for server in self.servers])
-        self.assertEqual(6, sum(int(server.info("stats")["sync_partial_ok"]) for server in self.servers))
+        self.assertEqual(partial_syncs + 6, count_partial_syncs())
 
 
 if __name__ == "__main__":

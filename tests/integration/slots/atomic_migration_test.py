@@ -29,6 +29,8 @@ from testbed.tls import TlsCluster  # noqa: E402
 TAG = f"{{{tag_of_slot(5)}}}"  # The tests move slots 0 to 99.
 STAYING = f"{{{tag_of_slot(500)}}}"
 PATIENT = {"cluster_node_timeout": 600_000}
+# Steps holds a job by pausing a replica, which a synchronous primary would soon continue without.
+HOLDABLE = PATIENT | {"sync_replication": "no"}
 LARGE_MEGABYTES = int(os.environ.get("SKEIN_LARGE_VALUE_MB", "40"))
 
 
@@ -104,7 +106,7 @@ class Moving(Steps):
         self.assertEqual(0, self.target.ask("DBSIZE"))
 
     def test_writes_during_the_job_arrive_and_the_copy_is_hidden_until_then(self):
-        self.start(**PATIENT)
+        self.start(**HOLDABLE)
         fill(self.source, 10, range(100))
         self.source.ask("SET", TAG + "short", "v", "PX", 60_000)
         self.hold_after_snapshot()
@@ -175,7 +177,7 @@ class Moving(Steps):
         self.assertIn(b"7-7", staying.read_reply())
 
     def test_keys_that_expire_during_the_handover_do_not_fail_the_job(self):
-        self.start(**PATIENT)
+        self.start(**HOLDABLE)
         self.assertEqual(b"OK", self.source.ask("CONFIG", "SET", "slot-migration-max-failover-repl-bytes", -1))
         self.hold_after_snapshot()
         self.source.ask("HSET", TAG + "hash", "short", 1, "long", 2)
@@ -216,7 +218,7 @@ class Moving(Steps):
 
 class Failing(Steps):
     def test_cancel_flush_and_failover_end_a_job_and_the_next_one_succeeds(self):
-        self.start(**PATIENT)
+        self.start(**HOLDABLE)
         fill(self.source, 10, range(100))
         self.hold_after_snapshot()
         self.assertIn(b"part of the slot migration", request(self.source, "CLUSTER", "SETSLOT", 5, "MIGRATING", own_id(self.target)))
@@ -249,7 +251,7 @@ class Failing(Steps):
         self.migrate(0, 99)
 
     def test_a_slow_target_does_not_exhaust_the_sources_memory(self):
-        self.start(**PATIENT)
+        self.start(**HOLDABLE)
         self.source.ask("CONFIG", "SET", "client-output-buffer-limit", "replica 8mb 0 0")
         self.hold_after_snapshot()
         pause(self.target)
@@ -322,7 +324,7 @@ class Stalling(Steps):
     """The whole target shard stops after the source has granted the slots."""
 
     def setUp(self):
-        self.start(cluster_node_timeout=10_000, cluster_require_full_coverage="no")
+        self.start(cluster_node_timeout=10_000, cluster_require_full_coverage="no", sync_replication="no")
         self.source.ask("SET", TAG, "precious")
         self.hold_after_snapshot()
         self.hold_before_grant()

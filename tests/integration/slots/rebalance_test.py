@@ -145,7 +145,7 @@ class GrowAndShrink(Rebalancing):
 
 class Operating(Rebalancing):
     def test_stop_status_and_running_again(self):
-        self.start(cluster_node_timeout=600_000)
+        self.start(cluster_node_timeout=600_000, sync_replication="no")
         self.add_nodes(2)
         pause(*self.replica_of.values())  # The first job waits for its source's replica.
         self.assertIn("Started", self.source.ask_text("CLUSTER", "REBALANCE"))

@@ -24,6 +24,7 @@ void SyncExits::on_tick(Now now) {
     lost_since_.reset();
   }
   if (record == nullptr) return;
+  if (is_cluster_dissolving(now.mono)) return end_series("Most primaries have been reset", now);
   end_blocked_series(now);
   if (uses_.records.is_synchronous()) replace_lost_acceptors(now);
 }
@@ -31,6 +32,27 @@ void SyncExits::on_tick(Now now) {
 bool SyncExits::runs_redis(const NodeId& node) const {
   const NodeIndex index = topology_.find(node);
   return !index.is_none() && announced(index).is_redis_or_valkey();
+}
+
+// After a hard reset, another node answers at the address. After a soft one, the answers have no status.
+bool SyncExits::was_reset(const NodeId& node, MonoTime now) const {
+  const NodeIndex index = topology_.find(node);
+  if (index.is_none() || index == kSelf || runs_redis(node)) return false;
+  return topology_.node(index).flags.has(NodeFlag::kNoAddress) ||
+         (conditions_.is_running(node, now) && !uses_.reports.peer(node).status);
+}
+
+// Scripts take a cluster apart with FLUSHALL and CLUSTER RESET on one node after another. The last primaries
+// could not remove their reset replicas, and so not commit that FLUSHALL. No successor can be elected either.
+bool SyncExits::is_cluster_dissolving(MonoTime now) const {
+  const ShardRecords& records = uses_.records;
+  if (!records.leads() || !lease_.is_good(now) ||
+      records.record()->is_quorum([&](const NodeId& id) { return !was_reset(id, now); }))
+    return false;
+  std::size_t voters = 0;
+  topology_.for_each_node(
+      [&](NodeIndex, const Node& node) { voters += node.is_voter() && was_reset(node.id, now); });
+  return 2 * voters >= topology_.voter_count();
 }
 
 // FAIL stays on a primary for 2 T after its return. One that has restarted runs its own recovery.

@@ -46,6 +46,8 @@ class SyncExits final : public Part {
 
  private:
   [[nodiscard]] bool runs_redis(const NodeId& node) const;
+  [[nodiscard]] bool was_reset(const NodeId& node, MonoTime now) const;
+  [[nodiscard]] bool is_cluster_dissolving(MonoTime now) const;
   [[nodiscard]] bool has_stopped_serving(const insync::Member& member, MonoTime now) const;
   [[nodiscard]] bool is_sole_member_loading() const;
   [[nodiscard]] std::string_view find_dead_end(MonoTime now) const;
