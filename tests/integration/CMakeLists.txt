@@ -127,7 +127,8 @@ integration_test(fault_runner/run_audit 180 NAME audit_doctor_more_cases AREA fa
                  cluster/snapshots/other-tls@primary/1 cluster/cache/bad-file@replica/1 sentinel/snapshots/no-masterauth@primary/1)
 integration_test(fault_runner/run_audit 240 NAME audit_redis AREA failover DEEP SERIAL ARGS redis --cases
                  sentinel/everysec/host-shutdown/3 cluster/everysec/crash-loop/1 sentinel/cache/restart-everything/1
-                 cluster/snapshots/rolling-restart/low-maxmemory@replica/1 cluster/snapshots/restart-everything/bad-file@replica/1579)
+                 cluster/snapshots/rolling-restart/low-maxmemory@replica/1 cluster/snapshots/restart-everything/bad-file@replica/1579
+                 cluster/everysec/crash-loop/no-masterauth@replica/1)
 
 integration_test(groups/write_window_test 60 AREA sync)
 integration_test(groups/adoption_test 180 AREA sync)

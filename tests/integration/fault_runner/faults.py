@@ -2,7 +2,7 @@
 
 from functools import partial
 
-from .requirements import AOF, BUS, CLUSTER, FILES, NO_FILES, SICK_HOST_RULE, SKEIN
+from .requirements import AOF, BUS, CLUSTER, FILES, NO_FILES, SICK_HOST_RULE, SKEIN, STRICT
 from .steps import failovers, hosts, migrations, network, nodes, overload, restarts, shards, sickness
 from .trial import Step
 
@@ -69,7 +69,7 @@ SICK_HOSTS = {f"sick-{name}": step._replace(needs=[SICK_HOST_RULE, *step.needs],
 }.items()}
 
 # The disks are too small for an AOF of these loads.
-OVERLOADS = {f"overload-{name}": Step(run, [SKEIN, SICK_HOST_RULE, NO_FILES], adds_keys=True, spreads_primaries=True) for name, run in {
+OVERLOADS = {f"overload-{name}": Step(run, [STRICT, NO_FILES], adds_keys=True, spreads_primaries=True) for name, run in {
     "slow-replicas": overload.slow_replicas,
     "one-slow-replica": lambda trial, target: overload.slow_replicas(trial, target, 1),
     "slow-link": overload.slow_link,
@@ -100,7 +100,7 @@ FAULTS = SURVIVABLE_FAULTS | ORDINARY_FAILURES | FAILOVERS | INTERRUPTED_RESHARD
     "host-power-cut": Step(hosts.cut_power, cuts_power=True),
     "replication-dropped": Step(network.drop_replication),
     "replication-closed": Step(network.close_replication),
-    "packet-loss-then-host-lost": Step(sickness.lose_packets_then_host, [SKEIN, SICK_HOST_RULE], cuts_power=True, spreads_primaries=True),
+    "packet-loss-then-host-lost": Step(sickness.lose_packets_then_host, [STRICT], cuts_power=True, spreads_primaries=True),
     "kill-all": Step(restarts.kill_and_start_all),
     "migrate-interrupted": Step(migrations.interrupt_migration, [CLUSTER, SKEIN], moves_slots=True, spreads_primaries=True),
     "migrate-then-blackout": Step(migrations.migrate_then_blackout, [CLUSTER, SKEIN], cuts_power=True, moves_slots=True, spreads_primaries=True),

@@ -51,8 +51,8 @@ PLANS = {
     "one-fault": Plan(["cluster"], [Persistence.SNAPSHOTS, Persistence.EVERYSEC], SINGLE_FAULTS, 208, length=13, rate=5, jobs=8, keep_going=True),
     "availability": Plan(["cluster", "async", "sync", "sync-nodes", "three-groups"], [each for each in Persistence if each is not Persistence.CACHE],
                          list(ORDINARY_FAILURES), 120, length=3, node_timeout=NODE_TIMEOUT, jobs=12, reference="redis"),
-    "sick": Plan(["group", "production-group", "group-witness", "sync-nodes", "sync-six-hosts", "redis-sentinel"],
-                 [Persistence.EVERYSEC, Persistence.ALWAYS], list(SICK_HOSTS), 60 * len(SICK_HOSTS), length=len(SICK_HOSTS), rate=4, jobs=6),
+    "sick": Plan(["cluster", "group", "production-group", "group-witness", "sync-nodes", "sync-six-hosts", "redis-sentinel"],
+                 [Persistence.EVERYSEC, Persistence.ALWAYS], list(SICK_HOSTS), 70 * len(SICK_HOSTS), length=len(SICK_HOSTS), rate=4, jobs=6),
     "lossy": Plan(["production-cluster"], EVERYSEC, ["packet-loss-then-host-lost"], 50, length=5, node_timeout=NODE_TIMEOUT, jobs=5),
     # Each of these loads keeps two cores busy.
     "overload": Plan(["group", "group-witness", "sync-nodes"], [Persistence.NONE], list(OVERLOADS), 3 * len(OVERLOADS),
