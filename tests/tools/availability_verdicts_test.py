@@ -198,12 +198,13 @@ class DefaultSettings(unittest.TestCase):
 
     def test_a_second_fault_loses_only_the_writes_that_the_primary_acknowledged_alone(self):
         fault = dataclasses.replace(absent(PRIMARY), alone_since=95)
-        self.assertEqual([judge([fault], automatic=True, lost=[write(at)]) for at in (96, 94)], [verdicts.SECOND_FAULT, FAILS])
+        self.assertEqual([judge([fault], automatic=True, used_exit=True, lost=[write(at)]) for at in (96, 94)], [verdicts.SECOND_FAULT, FAILS])
+        self.assertEqual(judge([fault], automatic=True, lost=[write(96)]), FAILS)
 
     def test_a_restarted_primary_gives_up_an_absent_member_only_after_its_wait(self):
         faults = restarted(PRIMARY, 80), absent(REPLICA)
         for automatic, ended, expected in (True, 127, verdicts.COPY_ABSENT), (True, 120, FAILS), (False, 127, FAILS):
-            self.assertEqual(judge(faults, automatic=automatic, ended=ended, lost=[write(90)], writes=[write(ended - 1)]), expected)
+            self.assertEqual(judge(faults, automatic=automatic, used_exit=automatic, ended=ended, lost=[write(90)], writes=[write(ended - 1)]), expected)
 
     def test_the_wait_for_an_absent_member_must_end(self):
         faults = restarted(PRIMARY, 98), absent(REPLICA)

@@ -116,7 +116,7 @@ class Observer:
                 [self._describe(each, automatic) for each in self._injector.downtimes if each.node in members], writes,
                 seconds_down([write.acknowledged for write in writes], self._stage_start, now, self._injector.overheads),
                 automatic=automatic, node_timeout=topology.timeout, ended=now,
-                used_exit=automatic and any(logged > self._stage_start for number in members
+                used_exit=automatic and any(logged > self._in_sync_at for number in members
                                             for logged, _ in self._nodes[number].decisions("kSyncEnded", "kSyncRecoveryTimeout")),
                 more_replicas=members[2:], replicated_until=self._began, uses_sentinel=topology.deployment.shape is Shape.SENTINEL,
                 most_sentinels_stopped=2 * len(stopped_sentinels) > len(sentinels),

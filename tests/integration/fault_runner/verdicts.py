@@ -241,9 +241,9 @@ def explain_outage(seen: Observation, redis: Observation) -> Reason | None:
 
 
 def is_guaranteed(seen: Observation) -> bool:
-    """Returns whether the shard is synchronous, may not give up a member of its in-sync set, and one of them has kept its data."""
+    """Returns whether the shard is synchronous, and a member of its in-sync set has kept its data and was not given up after a second fault."""
     erasures = [each for each in seen.downtimes if each.keeps_until < math.inf]
-    return seen.synchronous and not seen.may_use_exit() and any(
+    return seen.synchronous and not (seen.used_exit and seen.may_use_exit()) and any(
         seen.keeps_until(node) == math.inf and not any(seen.wrote_without(each.node, node, before=each.end) for each in erasures)
         for node in seen.nodes)
 
@@ -265,7 +265,7 @@ def has_accepted_more_than_lost(seen: Observation, restart: Downtime) -> bool:
 def explain_loss(seen: Observation, write: Write) -> Reason | None:
     if not seen.downtimes or is_guaranteed(seen):
         return None
-    if write.acknowledged > seen.unprotected_since - LOG_DELAY:
+    if seen.used_exit and write.acknowledged > seen.unprotected_since - LOG_DELAY:
         return SECOND_FAULT
     if write.is_deletion and seen.persistence == Persistence.CACHE and not seen.synchronous and not seen.uses_sentinel:
         # As in Redis, only a primary serves the outdated file of a full sync.
