@@ -172,6 +172,8 @@ class WithoutDisks(unittest.TestCase):
     def test_a_replica_that_reaches_its_primary_only_on_the_bus_is_not_ready(self):
         primary, (replica,) = self.form(1, 1)
         wait_until(lambda: replica.ask("DBSIZE") == 1)
+        # A replica stays ready while it reconnects for the start of synchronous replication.
+        wait_until(lambda: f"addr={replica.address},state=in-sync" in str(replica.info()), 30, "the replica to be in sync")
         primary.ask("CONFIG", "SET", "cluster-announce-port", deaf_port())
         wait_until(lambda: "Connection refused" in replica.log(), 15, "a failed attempt to replicate")
         self.assertEqual("syncing", readiness(replica))

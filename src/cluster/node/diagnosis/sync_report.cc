@@ -491,6 +491,10 @@ void SyncReport::log_record(Now now) {
     switched_at_ = now.mono;
     primary_at_switch_ = self().primary;
   }
+  const bool has_reconnected = self().is_primary()
+                                   ? record->members.size() > topology_.replicas_of(kSelf).size()
+                                   : uses_.records.is_member();
+  if (record->is_on && has_reconnected) switched_at_.reset();
   const auto say = [&](std::string text) {
     uses_.decisions.decide(EventLevel::kNotice, "kSyncRecord", std::move(text), now);
   };
