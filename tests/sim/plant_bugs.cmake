@@ -1117,6 +1117,9 @@ plant(cluster/node/failover/sync_exits.cc
   [[primary().node != self().id)]]
   [[primary().node != self().id && !sim::has_auto_bug("keep_lease_after_end"))]])
 plant(cluster/node/failover/sync_exits.cc
+  [[!record.is_quorum(is_running)]]
+  [[!record.is_quorum(is_running) && !sim::has_auto_bug("await_lost_acceptors")]])
+plant(cluster/node/failover/sync_exits.cc
   [[is_confirmed = ]]
   [[is_confirmed = sim::has_auto_bug("replace_acceptors_unconfirmed") || ]])
 plant(cluster/node/failover/promotion.cc

@@ -22,6 +22,7 @@ TEST(PlantedAutoBug, EachIsCaught) {
       {"keep_old_record_after_election", "series_begins_in_a_partition", "lost"},
       {"give_up_without_majority", "network_returns_late", "lacks protected writes"},
       {"replace_acceptors_unconfirmed", "lost_acceptors_choose_a_successor", "protected write"},
+      {"await_lost_acceptors", "primary_restarts_without_acceptors", "stays down"},
       {"ignore_placed_file", "file_is_placed_on_the_primary", "lacks protected writes"},
   });
   for (const auto& [bug, name, symptom] : bugs) {

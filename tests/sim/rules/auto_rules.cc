@@ -56,7 +56,15 @@ void AutoRules::check_ended_series(const Host& host, const insync::Record& ended
   journal_.count(EventKind::kSeriesEnded);
   exits_.push_back(id);
   if (is_strict(host, ended)) journal_.violation(host.name() + " ends the series of a strict shard");
-  if (ended.members.size() > 1 && !has_had_redis_)
+  const auto has_answered = [&](const NodeId& node) {
+    const Host& acceptor = *cluster_.hosts().at(node);
+    return &acceptor == &host ||
+           cluster_.recoveries().longest_silence(host, acceptor) < host.settings().node_timeout * 9 / 10;
+  };
+  const bool is_owner_without_quorum = host.node().topology().self().is_voter() &&
+                                       ended.primary() != host.node().sync.sync_identity() &&
+                                       !ended.is_quorum(has_answered);
+  if (ended.members.size() > 1 && !has_had_redis_ && !is_owner_without_quorum)
     journal_.violation(host.name() + " ends a series whose record has several members");
   if (host.node().views.sync_info().possible_losses == 0)
     journal_.violation(host.name() + " ends a series without reporting a possible loss");

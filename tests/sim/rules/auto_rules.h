@@ -2,8 +2,8 @@
 // that endangers:
 //
 //  - A primary turns its shard off only if a node of the cluster has been unsuitable (rule A2).
-//  - A node ends a series only if its shard is not strict, and its record has one member or Redis has
-//    replaced a node (rule A3).
+//  - A node ends a series only if its shard is not strict, and its record has one member, Redis has
+//    replaced a node, or it is a fenced owner that has missed most acceptors for T (rule A3).
 //  - A recovery gives up a member only if the shard is not strict, and its winner has reached most primaries
 //    for 2 T + 10 s (rule A4).
 #pragma once

@@ -346,6 +346,14 @@ void acceptors_are_replaced(SyncStage& stage) {
           "the shard has given up its guarantee");
 }
 
+// Rule A5 needs a serving primary, so this one uses rule A3.
+void primary_restarts_without_acceptors(SyncStage& stage) {
+  stage.primary.kill();
+  replace_both_other_primaries(stage);
+  stage.primary.start();
+  require_service(stage, stage.primary, 17s);
+}
+
 // The primary is cut off shortly before it would replace its acceptors. Those return, and choose its replica.
 void lost_acceptors_choose_a_successor(SyncStage& stage) {
   replace_both_other_primaries(stage);
@@ -413,6 +421,7 @@ std::span<const SyncScenario> list() {
       {"network_returns_late", shard(1), network_returns_late},
       {"replica_restarts_alone", shard(1), replica_restarts_alone},
       {"acceptors_are_replaced", shard(1), acceptors_are_replaced},
+      {"primary_restarts_without_acceptors", shard(1), primary_restarts_without_acceptors},
       {"lost_acceptors_choose_a_successor", shard(1, 5s), lost_acceptors_choose_a_successor},
       {"file_is_placed_on_the_primary", shard(1), file_is_placed_on_the_primary},
       {"file_is_placed_on_the_replica", shard(1), file_is_placed_on_the_replica},

@@ -6,6 +6,7 @@
 
 #include <skein/cluster/topology/slot_ranges.h>
 
+#include "runs/auto_run.h"
 #include "runs/clients.h"
 #include "runs/seed_settings.h"
 #include "runs/sync_run.h"
@@ -157,7 +158,7 @@ void count_jobs(Sim& sim) {
   sim.journal().count(EventKind::kMigrationInherited, sim.data().migrations().inherited_jobs());
 }
 
-void check_settled(Sim& sim, Clients& clients, bool is_synchronous) {
+void check_settled(Sim& sim, Clients& clients, SyncMode mode) {
   const auto is_calm = [&] {
     sim.heal();
     return find_unsettled(sim) == nullptr;
@@ -169,7 +170,9 @@ void check_settled(Sim& sim, Clients& clients, bool is_synchronous) {
   }
   if (const auto second = sim.data().migrations().find_second_owner())
     return sim.journal().violation(*second);
-  if (!sim.await(Agreement::kHealth, 60s) || (is_synchronous && !await_in_sync(sim))) return;
+  if (!sim.await(Agreement::kHealth, 60s) || (mode == SyncMode::kYes && !await_in_sync(sim))) return;
+  // As in an asynchronous shard, a primary without slots does not follow the replica that was elected for it.
+  if (mode == SyncMode::kAuto && !await_automatic_state(sim)) return;
   const nanoseconds deadline = sim.elapsed() + 30s;
   while (!sim.violation() && !clients.write_to_each_slot()) {
     if (sim.elapsed() > deadline) sim.journal().violation("a slot does not accept writes after the faults");
@@ -216,7 +219,7 @@ SeedRun run_migrations(Seed seed, bool fails_test, SyncMode mode, ClusterQuorum 
   driver.stop();
   // A fault can take effect up to three seconds after it has begun.
   sim.run_for(3s);
-  if (!sim.violation()) check_settled(sim, clients, shape.is_synchronous());
+  if (!sim.violation()) check_settled(sim, clients, shape.sync_replication);
   SeedRun run{shape.nodes(), sim.elapsed(), sim.journal().tally(), sim.violation(),
               sim.journal().fingerprint()};
   if (!fails_test) static_cast<void>(sim.take_violation());

@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::string_view kStillLoading =
     "The only member of the in-sync set has restarted, and has not loaded its data within the node timeout";
+constexpr std::string_view kAcceptorsLost =
+    "The shard has no primary, and most of the nodes that vote on its in-sync set have been silent for the node timeout";
 
 }  // namespace
 
@@ -76,8 +78,8 @@ bool SyncExits::is_sole_member_loading() const {
   return !status || !status->candidacy || status->candidacy->is_loading;
 }
 
-// Returns why the record keeps this node from serving for good, or an empty string. A record with several
-// Skein members never does: a host with most primaries could mark them all FAIL while it is cut off.
+// Returns why the record keeps this node from serving for good, or an empty string. The failure of several
+// members never does: a host with most primaries could mark them all FAIL while it is cut off.
 std::string_view SyncExits::find_dead_end(MonoTime now) const {
   const insync::Record& record = *uses_.records.record();
   if (!self().is_voter()) {
@@ -97,6 +99,13 @@ std::string_view SyncExits::find_dead_end(MonoTime now) const {
   if (uses_.records.is_fenced() && record.members.size() > 1 &&
       std::ranges::all_of(record.members, cannot_report))
     return "The other members of the in-sync set now run Redis or Valkey";
+  // Only a serving primary updates the list of acceptors, so it can lose its quorum while the primaries keep
+  // theirs. Rule A5 needs such a primary too.
+  const auto is_running = [&](const NodeId& id) { return conditions_.is_running(id, now); };
+  const NodeId& primary = record.primary().node;
+  if (uses_.records.is_fenced() && self().is_voter() && (primary == self().id || !is_running(primary)) &&
+      !record.is_quorum(is_running))
+    return kAcceptorsLost;
   return {};
 }
 
@@ -124,7 +133,8 @@ void SyncExits::end_blocked_series(Now now) {
   const std::string_view cause = find_dead_end(now.mono);
   if (cause.empty()) return blocked_since_.reset();
   blocked_since_ = blocked_since_.value_or(now.mono);
-  const MonoTime due = *blocked_since_ + (cause == kStillLoading ? settings_.node_timeout : milliseconds{0});
+  const bool waits = cause == kStillLoading || cause == kAcceptorsLost;
+  const MonoTime due = *blocked_since_ + (waits ? settings_.node_timeout : milliseconds{0});
   if (now.mono < due) return;
   if (!has_majority_reported(due)) return ping_voters(now);
   end_series(cause, now);
