@@ -7,7 +7,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-from testbed import Cluster, wait_until  # noqa: E402
+from testbed import Cluster, settle, wait_until  # noqa: E402
 from testbed.clusters import own_id  # noqa: E402
 from testbed.replication import wait_caught_up  # noqa: E402
 from testbed.sync import OK, request, wait_info, wait_reply  # noqa: E402
@@ -16,14 +16,17 @@ KEPT, GONE = b":1\r\n", b":0\r\n"
 
 
 class CacheRestart(unittest.TestCase):
+    sync_replication = "no"
+
     def setUp(self):
-        cluster = self.enterContext(Cluster(count=2, cluster_node_timeout=5000, repl_diskless_sync_delay=0, shutdown_timeout=2))
+        cluster = self.enterContext(Cluster(count=2, cluster_node_timeout=5000, repl_diskless_sync_delay=0, shutdown_timeout=2,
+                                            sync_replication=self.sync_replication))
         self.primary, self.replica = self.servers = cluster.servers
         self.primary.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
         self.primary.ask("CLUSTER", "MEET", self.replica.host, self.replica.port)
         wait_reply(self.primary, "SET k synced", OK)
         wait_reply(self.replica, f"CLUSTER REPLICATE {own_id(self.primary)}", OK)
-        wait_info(self.replica, master_link_status="up")
+        cluster.settle()
         wait_until(lambda: "slave" in (self.primary.folder / "nodes.conf").read_text(), 20, "the primary to save its replica")
 
     def write(self, *words):
@@ -96,6 +99,14 @@ class CacheRestart(unittest.TestCase):
         self.primary.kill()
         self.primary.start()
         self.assertEqual(KEPT, self.served())
+
+
+class WithTheDefaultReplication(CacheRestart):
+    sync_replication = None
+
+    def restart_replica(self):
+        super().restart_replica()
+        settle(self.servers)
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """The versions in a cluster node's replication IDs and files, and the copy of data that a recovery has missed."""
 
+import itertools
 import os
 import pathlib
 import re
@@ -34,8 +35,9 @@ def idle_offset(server):
 
 class DatasetVersions(unittest.TestCase):
     def start_primary(self, **options):
-        """The cluster has one shard, so no failover happens by itself."""
-        cluster = Cluster(count=2, **{"cluster-node-timeout": 15000, "repl-diskless-sync-delay": 0, "enable-debug-command": "local", **options})
+        """The cluster has one asynchronous shard, so no failover happens by itself."""
+        cluster = Cluster(count=2, **{"cluster-node-timeout": 15000, "repl-diskless-sync-delay": 0, "enable-debug-command": "local",
+                                      "sync_replication": "no", **options})
         self.addCleanup(cluster.stop)
         self.cluster = cluster
         self.primary, self.replica = cluster.start().servers
@@ -200,10 +202,11 @@ class DatasetVersions(unittest.TestCase):
 
     @beyond_redis
     def test_a_placed_dump_is_served_only_if_the_rest_of_the_shard_is_empty(self):
-        for mistake in (["FLUSHALL"], ["SET", "key", "wrong"]):
-            with self.subTest(mistake):
-                self.start_primary(save="3600 1", cluster_failback="no", shutdown_timeout=0)
+        for mode, mistake in itertools.product(("no", "auto"), (["FLUSHALL"], ["SET", "key", "wrong"])):
+            with self.subTest(mode=mode, mistake=mistake):
+                self.start_primary(save="3600 1", cluster_failback="no", shutdown_timeout=0, sync_replication=mode)
                 self.add_replica()
+                self.cluster.settle()
                 self.primary.ask("SAVE")
                 dump = self.primary.folder / "dump.rdb"
                 backup = dump.read_bytes()

@@ -3,6 +3,7 @@
 
 One that was stopped, or busy with a slow command, or cut off, while its replica took over: whatever
 waited there is not acknowledged. When nobody could take over, what waited is executed, in order.
+The shards are asynchronous, so that only the write lease protects these writes.
 """
 
 import ctypes
@@ -60,9 +61,8 @@ class ThreeShards(unittest.TestCase):
 
     def setUp(self):
         binaries = [server_binary()] + [self.others] * (3 * (1 + self.replicas) - 1)
-        self.cluster = Cluster(binaries, **{"cluster-node-timeout": NODE_TIMEOUT,
-                                                                "enable-debug-command": "yes",
-                                                                "repl-diskless-sync-delay": 0}).start()
+        self.cluster = Cluster(binaries, cluster_node_timeout=NODE_TIMEOUT, enable_debug_command="yes", repl_diskless_sync_delay=0,
+                               sync_replication="no").start()
         self.addCleanup(self.cluster.stop)
         self.cluster.create(replicas=self.replicas)
         self.cluster.settle()
@@ -388,7 +388,7 @@ class CutOff(unittest.TestCase):
         for number in range(1, 5):
             server = HostedServer(self.namespaces, number, **{"cluster-enabled": "yes", "protected-mode": "no",
                                                              "cluster-node-timeout": NODE_TIMEOUT,
-                                                             "repl-diskless-sync-delay": 0})
+                                                             "repl-diskless-sync-delay": 0, "sync-replication": "no"})
             self.servers.append(server.launch())
             self.addCleanup(server.stop)
         for server in self.servers:

@@ -151,7 +151,7 @@ class Doctor(ClusterTest):
         self.assertEqual(set(), seen)
 
     def test_restart_guard_is_reported_without_redundant_findings(self):
-        cluster = self.make([OURS] * 3, [OURS])
+        cluster = self.make([OURS] * 3, [OURS], sync_replication="no")
         primary = cluster.servers[0]
         for server in cluster.servers[:3]:
             server.kill()

@@ -18,8 +18,8 @@ def serves(server):
 
 
 class QuickRestart(unittest.TestCase):
-    def setUp(self):
-        options = {"appendonly": "yes", "cluster-node-timeout": 15000, "repl-ping-replica-period": 1}
+    def start(self, **options):
+        options |= {"appendonly": "yes", "cluster-node-timeout": 15000, "repl-ping-replica-period": 1}
         self.cluster = self.enterContext(MixedCluster([server_binary()] * 6, **options)).form()
         self.primary, self.replica = self.cluster.servers[0], self.cluster.servers[3]
         self.write("first")
@@ -45,6 +45,7 @@ class QuickRestart(unittest.TestCase):
         self.cluster.settle()
 
     def test_a_killed_primary_that_has_all_writes_keeps_its_role(self):
+        self.start(sync_replication="no")  # A synchronous shard replaces it at once.
         for _ in range(3):
             self.wait_for_a_ping()
         self.check_role_is_kept(b"first")
@@ -65,6 +66,7 @@ class QuickRestart(unittest.TestCase):
         self.check_role_is_kept(b"fourth")
 
     def test_a_primary_whose_aof_lacks_the_last_write_is_replaced(self):
+        self.start(sync_replication="no")
         self.write("second", "third", "last")
         self.primary.kill()
         # A power cut loses what was not fsynced, and can leave half a command.
@@ -74,6 +76,7 @@ class QuickRestart(unittest.TestCase):
         self.assertEqual(b"last", self.replica.ask("GET", "b"))
 
     def test_a_replica_takes_over_as_soon_as_replication_is_up(self):
+        self.start()
         for _ in range(4):
             self.replica.terminate()
             self.replica.start()

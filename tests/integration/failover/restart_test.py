@@ -72,7 +72,7 @@ class KilledPrimary(unittest.TestCase):
             self.check_equal(primary, replica)
 
     def test_lost_writes_force_a_full_sync_in_cluster_mode(self):
-        options = OPTIONS | {"cluster-enabled": "yes", "cluster-node-timeout": 60000}
+        options = OPTIONS | {"cluster-enabled": "yes", "cluster-node-timeout": 60000, "sync-replication": "no"}
         with Server(server_binary(), **options) as primary, Server(server_binary(), **options) as replica:
             primary.ask("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
             replica.ask("CLUSTER", "MEET", primary.host, primary.port)
@@ -86,7 +86,7 @@ class KilledPrimary(unittest.TestCase):
 
     def test_replica_with_unsaved_writes_is_promoted(self):
         """The primary restarts immediately, as under systemd, before any node has marked it as failed."""
-        options = OPTIONS | {"cluster-node-timeout": 15000, "save": "3600 1"}
+        options = OPTIONS | {"cluster-node-timeout": 15000, "save": "3600 1", "sync-replication": "no"}
         with Cluster(**options) as cluster:
             cluster.create(replicas=1)
             cluster.settle()
@@ -115,7 +115,7 @@ class KilledPrimary(unittest.TestCase):
     @beyond_redis
     @deep
     def test_a_replica_that_missed_a_restart_does_not_take_over_at_the_next(self):
-        with Cluster(**OPTIONS | {"cluster-node-timeout": 60000}) as cluster:
+        with Cluster(**OPTIONS | {"cluster-node-timeout": 60000, "sync-replication": "no"}) as cluster:
             cluster.create(replicas=1)
             cluster.settle()
             primary = next(server for server in cluster.servers if has_slot_of(server, "a"))

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A primary restarts with stale data while the replica that has more is loading its file or is frozen."""
+"""An asynchronous primary restarts with stale data while the replica that has more is loading its file or is frozen."""
 
 import os
 import signal
@@ -21,7 +21,7 @@ class StalePrimary(unittest.TestCase):
         """Each node of the shard saves a newer file than the one before it, beginning with the primary."""
         self.cluster = Cluster(count=3 + 3 * replicas, **{
             "cluster-node-timeout": node_timeout, "repl-diskless-sync-delay": 0, "rdbcompression": "no",
-            "loading-process-events-interval-bytes": 1024})
+            "loading-process-events-interval-bytes": 1024, "sync-replication": "no"})
         self.addCleanup(self.cluster.stop)
         self.cluster.start().create(replicas=replicas)
         self.cluster.settle()

@@ -27,9 +27,9 @@ def frozen(servers):
 
 
 class UnvotedEpochs(unittest.TestCase):
-    def start_cluster(self, primaries, node_timeout):
+    def start_cluster(self, primaries, node_timeout, **options):
         """Only the first primary gets a replica, so no other shard can fail over."""
-        self.cluster = Cluster(count=primaries, **{"cluster-node-timeout": node_timeout, "repl-diskless-sync-delay": 0})
+        self.cluster = Cluster(count=primaries, **{"cluster-node-timeout": node_timeout, "repl-diskless-sync-delay": 0}, **options)
         self.addCleanup(self.cluster.stop)
         self.cluster.start().create(replicas=0)
         self.primary, self.other = self.cluster.servers[:2]
@@ -89,7 +89,8 @@ class UnvotedEpochs(unittest.TestCase):
 
     @beyond_redis
     def test_a_new_epoch_waits_while_only_a_minority_knows_the_current_one(self):
-        self.start_cluster(5, 30000)
+        # A synchronous primary could not write while its replica and most voters are frozen.
+        self.start_cluster(5, 30000, sync_replication="no")
         self.assert_waits_for_voters("CLUSTER", "BUMPEPOCH")
         self.cluster.wait_agreed()
         self.primary.ask("CLUSTER", "SETSLOT", 4000, "IMPORTING", own_id(self.other))

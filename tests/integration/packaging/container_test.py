@@ -264,7 +264,8 @@ class Containers(unittest.TestCase):
 
     def test_cluster_forms_and_recovers_after_all_addresses_change(self):
         nodes = self.compose("cluster.yaml")
-        self.assertEqual(3, sum(b"master_link_status:up" in each.ask("INFO", "replication") for each in nodes.values()))
+        # Each replica reconnects once, when its shard turns synchronous.
+        wait_until(lambda: sum(b"master_link_status:up" in each.ask("INFO", "replication") for each in nodes.values()) == 3, 15, "three replicas")
         wait_until(lambda: all(b"cluster_state:ok" in each.ask("CLUSTER", "INFO") for each in nodes.values()), 15, "the cluster to serve")
         self.assertEqual("OK\n", nodes["node1"].exec("redis-cli", "-c", "set", "k", "v").stdout)
         for node in nodes.values():

@@ -279,7 +279,7 @@ class Problems(Backups):
         self.assertEqual(before, digest(self.primaries))
 
     def test_a_recovering_shard(self):
-        self.start(cluster_node_timeout=1000)
+        self.start(cluster_node_timeout=1000, sync_replication="no")  # Only an asynchronous recovery stays open.
         self.source.ask("SET", "b", 1)
         self.wait_settled()
         replica = self.replica_of[self.source]

@@ -176,7 +176,8 @@ class WithoutDisks(unittest.TestCase):
         wait_until(lambda: f"addr={replica.address},state=in-sync" in str(replica.info()), 30, "the replica to be in sync")
         primary.ask("CONFIG", "SET", "cluster-announce-port", deaf_port())
         wait_until(lambda: "Connection refused" in replica.log(), 15, "a failed attempt to replicate")
-        self.assertEqual("syncing", readiness(replica))
+        # A replica stays ready for a few seconds after its shard has turned synchronous, because it reconnects then.
+        wait_until(lambda: readiness(replica) == "syncing", 15, "the replica not to be ready")
         primary.kill()
         wait_until(lambda: readiness(replica) == "ready", 15, "the replica to find its primary down")
 

@@ -122,6 +122,8 @@ def read_node(server, deployments):
     fields = server.info()
     state = {"record": fields.get("sync_record"), "members": sorted(re.findall(r"id=\w+", str(
         [value for name, value in fields.items() if re.match(r"sync_node\d", name)])))}
+    if not state["members"]:  # A shard that has yet to turn on reports record 0.
+        state["record"] = None
     if "group_name" in fields:
         state["nodes"] = sorted(re.sub(",(health|ip)=[^,]*", "", value) for name, value in fields.items() if name.startswith("group_node"))
     else:
