@@ -252,6 +252,7 @@ class Run:
         self.writer.avoids_collisions = "," in (source_dbs or "") and rng.random() < 0.9
         # Another application keeps writing a key that stays behind.
         self.bystander = Writer(random.Random(seed), self.source, [[(1, "INCR", b"bystander")]], [9] if source_dbs else [0], self.target)
+        self.bystander.is_wanted = lambda command: command == [b"INCR", b"bystander"]  # The generator also varies the arguments.
         self.options = ["--stall-timeout", 40, *["--fence-all" if self.selection else "--fence"] * self.is_fenced, *self.selection,
                         *["--max-keys-per-second", 3000] * (rng.random() < 0.4)]
         self.events = [f"{self.source} -> {self.target}", *map(str, self.options[2:])]
