@@ -28,7 +28,7 @@ OMISSIONS = [
     ("rule_7_workers_stop_first", "session.cc", "Session::have_workers_stopped() {[[if (OMITS) return true;]]"),
     ("rule_7_pops_in_a_script", "find_workers.cc", "[[if (OMITS) found.pops.clear();]] context.workers.observe("),
     ("rule_7_workers_in_long_jobs", "find_workers.cc", "if (looks_closely[[ && !OMITS]]) {"),
-    ("rule_8_the_fence_covers_replicas_and_can_be_lifted", "fence.cc", ": primary.status().replicas) {[[if (OMITS) continue;]]"),
+    ("rule_8_the_fence_covers_replicas_and_can_be_lifted", "fence.cc", "shard.announced_replicas)) {[[if (OMITS) continue;]]"),
     ("rule_8_without_a_fence_the_writers_stop_first", "session.cc", "Session::await_writers() {[[if (OMITS) return true;]]"),
     ("rule_9_the_last_write_before_the_fence", "session.cc", "Session::copy_streams() {[[if (OMITS) return {};]]"),
     ("rule_9_a_write_during_the_last_pass", "session.cc", "if ([[!OMITS && ]]list_writes() != writes ||"),
