@@ -940,7 +940,7 @@ plant(cluster/node/sync/in_sync_set.cc
   [[return (is_covered || sim::has_sick_bug("slow_ignores_hosts"))]])
 plant(cluster/node/sync/in_sync_set.cc
   [[minimum = settings_]]
-  [[minimum = (tracker_.committed() || !sim::has_sick_bug("drop_before_commit")) && settings_]])
+  [[minimum = !tracker_.committed() && sim::has_sick_bug("drop_before_commit") ? 0 : settings_]])
 plant(cluster/node/sync/role_alignment.cc
   [[if (self().is_replica())]]
   [[if (self().is_replica() && !sim::has_sick_bug("ignore_recorded_primary"))]])

@@ -224,8 +224,13 @@ void SyncRules::after_step(const Host& host) {
   if (record != nullptr &&
       (host.node().recovery.is_holding_back() || host.node().views.recovery_state() != "none"))
     versions_[&host] = version_of(host.data().data());
-  // A replica can move to a shard that has never turned on.
-  if (record == nullptr && automatic_) seen_.erase(&host);
+  // A replica can move to a shard that has never turned on. Any move gives up its copy, also if its primary
+  // removes it from the record before failing.
+  if (automatic_ && seen_[&host].shard != 0 &&
+      (record == nullptr || record->id.shard != seen_[&host].shard)) {
+    seen_.erase(&host);
+    faults_.emplace(host.machine(), host.machine());
+  }
   if (record == nullptr) return;
   const insync::RecordId former = std::exchange(seen_[&host], record->id);
   if (former == record->id) return;

@@ -62,6 +62,12 @@ std::vector<Trait> draw_traits(Random& random) {
   return traits;
 }
 
+// A primary that has lost its data needs an operator if its replica may not fail over, and one of the two has
+// no bus extensions.
+bool may_forbid_failover(const std::vector<Trait>& traits) {
+  return !std::ranges::contains(traits, Trait::kRedis);
+}
+
 void set_no_failover(Host& host, bool is_set) {
   host.configure([is_set](NodeSettings& settings) { settings.replica_no_failover = is_set; });
 }
@@ -83,7 +89,6 @@ void plan_server_changes(Sim& sim, Random& random, bool allows_downgrade) {
     if (host->runs_redis() ? random.one_in(3) : !allows_downgrade || !random.one_in(5)) continue;
     sim.queue().after(draw_between(random, 0s, kSyncFaultSpan), [&host] {
       host->kill();
-      set_no_failover(*host, false);  // Only an operator can promote such a Redis replica in a recovery.
       host->set_redis(!host->runs_redis());
       host->start();
     });
@@ -91,11 +96,12 @@ void plan_server_changes(Sim& sim, Random& random, bool allows_downgrade) {
 }
 
 void plan_setting_changes(Sim& sim, Random& random, std::vector<Trait> traits) {
+  const bool may_forbid = may_forbid_failover(traits);
   std::erase_if(traits, [](Trait trait) { return trait == Trait::kFar || trait == Trait::kRedis; });
   for (auto left = traits.empty() ? 0 : random.below(8); left > 0; --left) {
     Host& host = *sim.hosts()[random.below(sim.hosts().size())];
     const Trait trait = traits[random.below(traits.size())];
-    const bool is_no_failover = random.one_in(3);
+    const bool is_no_failover = random.one_in(3) && may_forbid;
     const nanoseconds at = draw_between(random, 0s, kSyncFaultSpan - 2s);
     sim.queue().after(at, [&sim, &host, trait, is_no_failover] {
       if (host.runs_redis()) return;
@@ -141,7 +147,7 @@ SeedRun run(Seed seed, bool fails_test) {
     const Trait trait = traits[random.below(traits.size())];
     host.note(fmt::format("has the trait {}", static_cast<int>(trait)));
     give_trait(sim, host, trait);
-    set_no_failover(host, trait != Trait::kRedis && random.one_in(2));
+    set_no_failover(host, random.one_in(2) && may_forbid_failover(traits));
   });
   sim.count_misses();
   if (random.one_in(8)) {

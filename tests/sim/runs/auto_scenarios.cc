@@ -273,10 +273,25 @@ void acceptors_return_as_redis(SyncStage& stage) {
 }
 
 void member_returns_as_redis(SyncStage& stage) {
-  stage.primary.kill();
+  for (const auto& host : stage.sim.hosts()) host->kill();
   restart_as(stage, true, {3});
-  stage.primary.start();
+  stage.sim.heal();
   require_service(stage, stage.primary, 10s);
+  restart_as(stage, false, {3});
+}
+
+// An empty asynchronous primary has had its replica's report, but must now ask it as a client would.
+void reporting_replica_returns_as_redis(SyncStage& stage) {
+  set_sync_mode(stage.primary, SyncMode::kNo);
+  await_automatic_state(stage.sim);
+  stage.sim.run_for(2s);
+  stage.primary.kill();
+  stage.primary.lose_data();
+  stage.primary.start();
+  await_step(stage, [&] { return stage.primary.node().is_yielding(); }, 10s, 50us);
+  restart_as(stage, true, {3});
+  require_service(stage, stage.replica, 30s);
+  set_sync_mode(stage.primary, SyncMode::kAuto);
   restart_as(stage, false, {3});
 }
 
@@ -416,6 +431,8 @@ std::span<const SyncScenario> list() {
       {"elected_replica_is_cut_off", shard(1), elected_replica_is_cut_off},
       {"acceptors_return_as_redis", shard(1), acceptors_return_as_redis},
       {"member_returns_as_redis", shard(1), member_returns_as_redis},
+      {"one_of_two_members_returns_as_redis", shard(2), member_returns_as_redis},
+      {"reporting_replica_returns_as_redis", shard(1), reporting_replica_returns_as_redis},
       {"series_begins_in_a_partition", shard(1), series_begins_in_a_partition},
       {"member_stays_silent", shard(1), member_stays_silent, exemption::kSyncLongWait},
       {"network_returns_late", shard(1), network_returns_late},

@@ -93,12 +93,14 @@ std::string_view SyncExits::find_dead_end(MonoTime now) const {
   if (is_sole_member_loading()) return kStillLoading;
   if (!record.is_quorum([&](const NodeId& id) { return !runs_redis(id); }))
     return "Most of the nodes that vote on the in-sync set now run Redis or Valkey";
-  const auto cannot_report = [&](const insync::Member& member) {
-    return member.node == self().id || runs_redis(member.node);
+  const auto is_redis = [&](const insync::Member& member) { return runs_redis(member.node); };
+  const auto can_take_over = [&](const insync::Member& member) {
+    return !is_redis(member) && !uses_.records.has_restarted(member) &&
+           conditions_.is_running(member.node, now);
   };
-  if (uses_.records.is_fenced() && record.members.size() > 1 &&
-      std::ranges::all_of(record.members, cannot_report))
-    return "The other members of the in-sync set now run Redis or Valkey";
+  if (uses_.records.is_fenced() && std::ranges::any_of(record.members, is_redis) &&
+      std::ranges::none_of(record.members, can_take_over))
+    return "A member of the in-sync set now runs Redis or Valkey, and no other member can take over";
   // Only a serving primary updates the list of acceptors, so it can lose its quorum while the primaries keep
   // theirs. Rule A5 needs such a primary too.
   const auto is_running = [&](const NodeId& id) { return conditions_.is_running(id, now); };

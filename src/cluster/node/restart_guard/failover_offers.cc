@@ -78,7 +78,8 @@ void RestartGuard::update_restore(Copies copies, Now now) {
 void RestartGuard::offer_failover(const NodeId& winner, Now now) {
   const NodeIndex index = topology_.find(winner);
   if (now.mono < next_offer_ || !lease_.is_good(now.mono) || !links(index).can_send()) return;
-  const bool reported = peers_[winner].held.has_value();
+  // A replica that has reported can come back as Redis.
+  const bool reported = peers_[winner].held.has_value() && !announced(index).is_redis_or_valkey();
   if (!reported && now.mono - rejoined_at_ < kReportTimeout) return;
   const Node& node = topology_.node(index);
   if (node.flags.has(NodeFlag::kNoFailover)) {
