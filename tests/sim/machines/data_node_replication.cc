@@ -193,8 +193,6 @@ void DataNode::on_synced(const ReplicationNode::Source& source, const SyncMetada
 
 void DataNode::on_applied(std::span<const Change> changes) {
   if (!changes.empty() && changes.front().slot == kMarksSlot) migration_.follow_marks(changes.front().value);
-  // A primary that restores its data with a partial resync gets the missing writes only now.
-  if (host_.followed().is_none()) witness_.writes().on_synced(host_);
   host_.data_has_come();
 }
 

@@ -32,7 +32,7 @@ DataWitness::~DataWitness() = default;
 void DataWitness::use_sync_rules(bool is_automatic) {
   sync_ = std::make_unique<SyncRules>(*this, writes_->ledger(), journal_, is_automatic);
   checks_writers_ = is_automatic;
-  if (is_automatic) writes_->require_documented_second_writers();
+  if (is_automatic) writes_->check_automatic_shards();
 }
 
 void DataWitness::on_read(const Host& host, const WriteRequest& read) {

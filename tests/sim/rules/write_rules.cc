@@ -144,8 +144,7 @@ void WriteRules::check_single_writer(const Host& host, KeyValue value) {
         fmt::format("{} acknowledges a write to slot {} with epoch {}, {} us after {} was elected with {}",
                     host.name(), slot.value, epoch.value, (queue_.now() - later.at) / microseconds{1},
                     later.winner->name(), later.epoch.value);
-    const bool is_breach =
-        requires_single_writer_ || (requires_documented_case_ && !may_be_documented_case(host, later));
+    const bool is_breach = requires_single_writer_ || (is_automatic_ && !may_be_documented_case(host, later));
     return is_breach ? journal_.violation(what) : journal_.miss(what);
   }
 }
@@ -246,7 +245,8 @@ void WriteRules::on_synced(const Host& host) {
 // waited for all that have it and they did not answer.
 void WriteRules::review_restart(const Host& restarted, const Host& successor) {
   const auto entry = restarts_.find(&restarted);
-  if (entry == restarts_.end()) return;
+  // In a run with automatic shards, SyncRules reviews the losses, and on_promoted() is not called.
+  if (entry == restarts_.end() || is_automatic_) return;
   Restart& restart = entry->second;
   const bool has_waited = &successor != &restarted ||
                           queue_.now() - restarted.started_at() >= promised_wait(restarted, restart.is_empty);

@@ -25,8 +25,8 @@ class WriteRules {
 
   // Makes a second writer a violation. The one-fault tests call this, because promise 2 includes that check.
   void require_single_writer() { requires_single_writer_ = true; }
-  // Makes a second writer a violation unless a case of docs/internals/cluster.md can explain it.
-  void require_documented_second_writers() { requires_documented_case_ = true; }
+  // Checks only for a second writer, which is a violation unless docs/internals/cluster.md can explain it.
+  void check_automatic_shards() { is_automatic_ = true; }
 
   // Returns the value to store.
   KeyValue on_write(const Host& host, Slot slot, KeyNumber key);
@@ -105,7 +105,7 @@ class WriteRules {
   const EventQueue& queue_;
   Journal& journal_;
   bool requires_single_writer_ = false;
-  bool requires_documented_case_ = false;
+  bool is_automatic_ = false;
   std::map<const Host*, WorldTime> yielded_at_;
   WriteLedger ledger_;
   std::vector<Promotion> promotions_;

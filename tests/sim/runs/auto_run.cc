@@ -167,9 +167,10 @@ SeedRun run(Seed seed, bool fails_test) {
   trouble.plan(static_cast<std::uint32_t>(4 + random.below(10)), kSyncFaultSpan);
   trouble.aim_at_role_changes(3);
   plan_setting_changes(sim, random, traits);
-  // A strict shard waits without limit for nodes that return as Redis.
-  if (std::ranges::contains(traits, Trait::kRedis))
-    plan_server_changes(sim, random, !std::ranges::contains(traits, Trait::kYes));
+  // A shard that is not automatic waits without limit for nodes that return as Redis.
+  const bool is_automatic =
+      !std::ranges::contains(traits, Trait::kYes) && !std::ranges::contains(traits, Trait::kNo);
+  if (std::ranges::contains(traits, Trait::kRedis)) plan_server_changes(sim, random, is_automatic);
   plan_sick_hosts(sim, random, kSyncFaultSpan);
   // In some seeds the faults can outlast the wait of rule A4.
   sim.run_for(kSyncFaultSpan + (random.one_in(6) ? 6 * shape.node_timeout : 1s));
