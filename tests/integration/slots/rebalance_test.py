@@ -261,7 +261,7 @@ class Operating(Rebalancing):
         self.assertRegex(self.source.ask_text("CLUSTER", "DRAIN", "FORCE", "DRYRUN"), "will evict keys.*\nNo problems")
         self.run_to_end(self.source, "DRAIN", "FORCE")
         for primary in self.primaries[1:]:
-            self.assertGreater(int(primary.info()["evicted_keys"]), 200)
+            wait_until(lambda: int(primary.info()["evicted_keys"]) > 200, 15, "the evictions")
             self.assertGreater(primary.ask("DBSIZE"), 400)
 
     def test_a_shard_on_one_host_gets_a_warning_with_its_fix(self):

@@ -36,12 +36,15 @@ bool SyncExits::runs_redis(const NodeId& node) const {
   return !index.is_none() && announced(index).is_redis_or_valkey();
 }
 
-// After a hard reset, another node answers at the address. After a soft one, the answers have no status.
+// After a hard reset, another node answers at the address. After a soft one, the node neither knows this
+// shard nor claims its slots. A node that has only restarted still claims them.
 bool SyncExits::was_reset(const NodeId& node, MonoTime now) const {
   const NodeIndex index = topology_.find(node);
   if (index.is_none() || index == kSelf || runs_redis(node)) return false;
+  const auto& status = uses_.reports.peer(node).status;
   return topology_.node(index).flags.has(NodeFlag::kNoAddress) ||
-         (conditions_.is_running(node, now) && !uses_.reports.peer(node).status);
+         (conditions_.is_running(node, now) && (!status || status->yours.shard == 0) &&
+          links(index).claim.ranges().empty());
 }
 
 // Scripts take a cluster apart with FLUSHALL and CLUSTER RESET on one node after another. The last primaries
