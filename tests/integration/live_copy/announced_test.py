@@ -14,7 +14,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from diffing.commands import random_command  # noqa: E402
 from diffing.contents import ask_all, bare, differences  # noqa: E402
-from live_copy.random_runs import NOT_RANDOM, SOURCE_BINARIES, grows_silently, list_rows  # noqa: E402
+from live_copy.random_runs import NOT_RANDOM, SOURCE_BINARIES, crashes, grows_silently, list_rows  # noqa: E402
 from testbed import Server, parse_reply, request_bytes  # noqa: E402
 from testbed.live_copy import read_database  # noqa: E402
 
@@ -55,7 +55,7 @@ class Announced(unittest.TestCase):
             rng, before = random.Random(1), {}
             for rows in list_rows(end, end, False):
                 for command in (random_command(rows, rng) for _ in range(COUNT)):
-                    if not is_suitable(command):
+                    if not is_suitable(command) or crashes(family, command):
                         continue
                     # Redis 8.8 answers some invalid commands twice.
                     client.send(request_bytes(*command) + request_bytes("ECHO", "end of reply"))

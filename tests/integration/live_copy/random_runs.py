@@ -113,6 +113,12 @@ def grows_silently(command):
     return command[0].upper() == b"BITFIELD" and b"FAIL" in map(bytes.upper, command)
 
 
+def crashes(family, command):
+    """Redis 6.2.6 aborts or hangs if these commands get a huge number."""
+    return (family == "redis-6.2" and command[0].upper() in (b"SETRANGE", b"SRANDMEMBER", b"ZRANDMEMBER", b"HRANDFIELD")
+            and any(re.fullmatch(rb"-?\d{10,}", word) for word in command))
+
+
 class Writer(threading.Thread):
     def __init__(self, rng, source, rows, databases, target):
         super().__init__(daemon=True)
@@ -136,7 +142,7 @@ class Writer(threading.Thread):
             return self.target.family != "redis-7.0"
         if b"server.register" in command[-1]:  # Redis lacks this name for the Lua API.
             return not self.target.family.startswith("redis")
-        return name not in NOT_RANDOM and not grows_silently(command)
+        return name not in NOT_RANDOM and not grows_silently(command) and not crashes(self.source.family, command)
 
     def send(self, server, db, command):
         try:
