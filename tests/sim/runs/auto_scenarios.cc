@@ -280,13 +280,16 @@ void member_returns_as_redis(SyncStage& stage) {
   restart_as(stage, false, {3});
 }
 
-// An empty asynchronous primary has had its replica's report, but must now ask it as a client would.
+// An outdated asynchronous primary has had its replica's report, but must now ask it as a client would.
 void reporting_replica_returns_as_redis(SyncStage& stage) {
   set_sync_mode(stage.primary, SyncMode::kNo);
   await_automatic_state(stage.sim);
   stage.sim.run_for(2s);
+  stage.primary.save_snapshot();
+  require_service(stage, stage.primary, 1s);
+  stage.sim.run_for(500ms);
   stage.primary.kill();
-  stage.primary.lose_data();
+  stage.primary.revert_to_snapshot();
   stage.primary.start();
   await_step(stage, [&] { return stage.primary.node().is_yielding(); }, 10s, 50us);
   restart_as(stage, true, {3});
