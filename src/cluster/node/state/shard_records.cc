@@ -206,7 +206,9 @@ void ShardRecords::begin_series(bool is_on, const std::optional<insync::ShardCla
   const insync::RecordId id{last.shard,
                             std::max({last.epoch, self().config_epoch.value, std::uint64_t{highest.epoch}}),
                             std::max<std::uint64_t>(last.series, highest.series) + 1, incarnation_};
-  learn({id, random_number(), is_on, {me()}, {self().id}, claim});
+  // A serving primary that turns its shard off stays in its term, so that it sends the replies that it holds.
+  const insync::Term term = !is_on && leads() ? own_->record.term : random_number();
+  learn({id, term, is_on, {me()}, {self().id}, claim});
   set_shard_of(self().id, id.shard);
   own_ = find(id.shard);
   uses_.data_origin.set_foreign_data(false);
