@@ -36,7 +36,7 @@ struct Login {
   std::optional<int> database{};  // The database in the URL.
   // The host on the command line, which any node's certificate may name. It stays when `address` is changed.
   std::string named_host{};
-  std::string alias{};  // The Route::alias of `address`.
+  std::string alias{};  // The NodeRoute::alias of `address`.
   std::shared_ptr<RouteFinder> routes = std::make_shared<RouteFinder>();
 };
 
@@ -65,7 +65,7 @@ class BlockingClient {
   // `timeout` limits each wait for the server.
   explicit BlockingClient(seconds timeout = seconds{10}) : timeout_(timeout) {}
 
-  // `alias` is that of the Route.
+  // `alias` is that of the NodeRoute.
   Result<void> connect(const Login& login, const ServerAddress& address, const std::string& alias = {});
   Result<std::vector<Reply>> ask(const std::vector<Words>& requests);
   // Sends one command, and turns an error reply into an error.

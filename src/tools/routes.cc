@@ -48,7 +48,8 @@ std::vector<Routes> routes_to_replicas(const std::vector<ServerAddress>& connect
 
 void RouteFinder::sort(Routes& routes) {
   const std::scoped_lock lock(mutex_);
-  std::ranges::stable_partition(routes, [&](const Route& route) { return !failed_.contains(route.address); });
+  std::ranges::stable_partition(routes,
+                                [&](const NodeRoute& route) { return !failed_.contains(route.address); });
 }
 
 void RouteFinder::note_success(const Routes& routes, std::size_t index) {
@@ -59,7 +60,7 @@ void RouteFinder::note_success(const Routes& routes, std::size_t index) {
 
 // Only an announced host name or its IP address is reported. The address on the command line may be a load
 // balancer, which is expected to lead to other nodes.
-std::string RouteFinder::describe_failure(const Route& route, const Error& error) {
+std::string RouteFinder::describe_failure(const NodeRoute& route, const Error& error) {
   if (route.alias.empty()) return {};
   return fmt::format(" (at {}:{}: {})", route.address.host, route.address.port, error.message());
 }

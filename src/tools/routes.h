@@ -12,11 +12,11 @@
 
 namespace skein {
 
-struct Route {
+struct NodeRoute {
   ServerAddress address;
   std::string alias{};  // The node's other announced host, which its certificate may name instead.
 };
-using Routes = std::vector<Route>;
+using Routes = std::vector<NodeRoute>;
 
 // A node as CLUSTER NODES lists it.
 struct AnnouncedNode {
@@ -44,7 +44,7 @@ class RouteFinder {
   // Returns the first successful result of `attempt`, which must check that it has reached the right node.
   // `routes` must not be empty.
   template <typename Attempt>
-  std::invoke_result_t<Attempt, const Route&> try_each(Routes routes, const Attempt& attempt) {
+  std::invoke_result_t<Attempt, const NodeRoute&> try_each(Routes routes, const Attempt& attempt) {
     sort(routes);
     std::string earlier;
     for (std::size_t i = 0;; ++i) {
@@ -61,7 +61,7 @@ class RouteFinder {
  private:
   void sort(Routes& routes);
   void note_success(const Routes& routes, std::size_t index);
-  [[nodiscard]] static std::string describe_failure(const Route& route, const Error& error);
+  [[nodiscard]] static std::string describe_failure(const NodeRoute& route, const Error& error);
 
   std::mutex mutex_;
   std::set<ServerAddress> failed_;

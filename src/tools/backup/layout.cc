@@ -75,7 +75,7 @@ std::vector<AnnouncedNode> list_replicas(const std::vector<NodesLine>& lines, co
   return replicas;
 }
 
-Result<ShardConnection> connect_at(const Login& login, const Route& route, const LiveShard& expected,
+Result<ShardConnection> connect_at(const Login& login, const NodeRoute& route, const LiveShard& expected,
                                    seconds timeout) {
   auto client = std::make_unique<BlockingClient>(timeout);
   const auto lines = connect_and_list_nodes(*client, login, route.address, route.alias);
@@ -153,7 +153,7 @@ std::string name_of(const LiveShard& shard) {
 Routes routes_to_primary(const Login& login, const LiveShard& shard) {
   Routes routes = routes_to({shard.address, shard.hostname});
   if (!shard.is_named) return routes;
-  const auto named = std::ranges::find_if(routes, [&](const Route& route) {
+  const auto named = std::ranges::find_if(routes, [&](const NodeRoute& route) {
     return is_same_endpoint(route.address, login.address);
   });
   if (named == routes.end()) {
@@ -165,8 +165,9 @@ Routes routes_to_primary(const Login& login, const LiveShard& shard) {
 }
 
 Result<ShardConnection> connect_to_primary(const Login& login, const LiveShard& shard, seconds timeout) {
-  return login.routes->try_each(routes_to_primary(login, shard),
-                                [&](const Route& route) { return connect_at(login, route, shard, timeout); });
+  return login.routes->try_each(routes_to_primary(login, shard), [&](const NodeRoute& route) {
+    return connect_at(login, route, shard, timeout);
+  });
 }
 
 Result<std::vector<LiveShard>> read_layout(const Login& login, Completeness* completeness) {

@@ -103,7 +103,7 @@ class NodeSave {
 Result<Reply> call_replica(const Login& login, const Routes& routes, std::string_view replication_id,
                            const BlockingClient::Words& command) {
   const auto replica =
-      login.routes->try_each(routes, [&](const Route& route) -> Result<std::unique_ptr<BlockingClient>> {
+      login.routes->try_each(routes, [&](const NodeRoute& route) -> Result<std::unique_ptr<BlockingClient>> {
         auto client = std::make_unique<BlockingClient>();
         if (auto connected = client->connect(login, route.address, route.alias); !connected)
           return connected.error();

@@ -54,7 +54,7 @@ BlockingClient::Words Fence::Setting::command(std::string_view value) const {
   return {"CONFIG", "SET", directive, value};
 }
 
-Result<void> Fence::prepare(const Route& route, const NodeStatus& primary, bool is_primary) {
+Result<void> Fence::prepare(const NodeRoute& route, const NodeStatus& primary, bool is_primary) {
   const auto& [address, alias] = route;
   auto client = std::make_unique<BlockingClient>();
   if (auto connected = client->connect(context_.source.login(), address, alias); !connected) return connected;
@@ -92,12 +92,12 @@ Result<void> Fence::prepare(Source& source) {
   for (const SourceNode& primary : source.nodes()) {
     const LiveShard& shard = primary.shard();
     const Login& login = context_.source.login();
-    auto prepared = login.routes->try_each(routes_to_primary(login, shard), [&](const Route& route) {
+    auto prepared = login.routes->try_each(routes_to_primary(login, shard), [&](const NodeRoute& route) {
       return prepare(route, primary.status(), true);
     });
     if (!prepared) return prepared.error().within(primary.name());
     for (const Routes& routes : routes_to_replicas(primary.status().replicas, shard.announced_replicas)) {
-      prepared = login.routes->try_each(routes, [&](const Route& route) {
+      prepared = login.routes->try_each(routes, [&](const NodeRoute& route) {
         return prepare(route, primary.status(), false);
       });
       if (!prepared)

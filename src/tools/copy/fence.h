@@ -49,11 +49,11 @@ class Fence {
     std::vector<Setting> settings{};
     std::string run_id{};
     Marker::WriteRule original{};
-    std::string alias{};  // The Route::alias of `address`.
+    std::string alias{};  // The NodeRoute::alias of `address`.
     bool lets_scripts_write = false;
   };
 
-  Result<void> prepare(const Route& route, const NodeStatus& primary, bool is_primary);
+  Result<void> prepare(const NodeRoute& route, const NodeStatus& primary, bool is_primary);
   // Reconnects if necessary.
   Result<Reply> run(Node& node, const BlockingClient::Words& command) const;
   // Uses a thread for each node, so that an unresponsive node delays no other one.

@@ -20,9 +20,9 @@ Result<void> Locator::list_members() {
     owned.insert(format_slot_ranges(line.shard.slots));
     if (line.shard.node_id.empty()) continue;
     node_ids_.insert(line.shard.node_id);
-    for (const Route& route : routes_to({line.shard.address, line.shard.hostname})) {
+    for (const NodeRoute& route : routes_to({line.shard.address, line.shard.hostname})) {
       if (!route.address.host.empty() && route.address.port != 0 &&
-          std::ranges::none_of(addresses_, [&](const Route& known) {
+          std::ranges::none_of(addresses_, [&](const NodeRoute& known) {
             return is_same_endpoint(known.address, route.address);
           }))
         addresses_.push_back(route);

@@ -10,14 +10,14 @@ namespace skein::copy {
 
 class Locator {
  public:
-  explicit Locator(Login login) : login_(std::move(login)), addresses_{Route{login_.address}} {}
+  explicit Locator(Login login) : login_(std::move(login)), addresses_{NodeRoute{login_.address}} {}
 
   // Asks the known nodes in turn. An answer counts only if it lists a node that was seen before.
   Result<std::vector<LiveShard>> find_shards();
   // Has the address of the node that has answered.
   [[nodiscard]] const Login& login() const { return login_; }
   // Makes another standalone server the only address.
-  void move_to(const ServerAddress& address) { addresses_ = {Route{address}}; }
+  void move_to(const ServerAddress& address) { addresses_ = {NodeRoute{address}}; }
   // Returns whether slots have moved since the last call.
   [[nodiscard]] bool take_progress() { return std::exchange(have_slots_moved_, false); }
 

@@ -9,7 +9,7 @@ namespace {
 std::string list_routes(const std::vector<Routes>& all) {
   std::string text;
   for (const Routes& routes : all) {
-    for (const Route& route : routes)
+    for (const NodeRoute& route : routes)
       text += route.address.host + ":" + std::to_string(route.address.port) + " ";
     text += "| ";
   }
@@ -31,7 +31,7 @@ TEST(ToolRoutes, ANameThatHasFailedIsTriedLast) {
   RouteFinder finder;
   std::string tried;
   const auto reach = [&](const std::string& working) {
-    return finder.try_each(routes_to({{"ip", 1}, "name"}), [&](const Route& route) -> Result<void> {
+    return finder.try_each(routes_to({{"ip", 1}, "name"}), [&](const NodeRoute& route) -> Result<void> {
       tried += route.address.host + " ";
       if (route.address.host == working) return {};
       return Error("refused");
