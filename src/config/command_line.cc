@@ -83,8 +83,9 @@ void add_copy_options(CLI::App& app, CommandLine& out) {
   add_switch(app, "--allow-incomplete", out.allow_incomplete,
              "Continue if keys lose details, and then exit with 2");
   add_value_option(app, "--source-db", "<number,...>", "Copy only these databases, into database 0",
-                   "the number of a database, or a list such as 0,2,5", [&out](const std::string& value) {
-                     out.copy.source_dbs.clear();
+                   "the number of a database, or one list such as 0,2,5", [&out](const std::string& value) {
+                     // A repetition could mean both databases or only the last, so it is refused.
+                     if (!out.copy.source_dbs.empty()) return false;
                      for (std::string_view rest = value; !rest.empty();) {
                        const std::uint64_t number = parse_uint64(take_until(',', rest)).value_or(UINT64_MAX);
                        if (number > INT32_MAX) return false;

@@ -20,7 +20,7 @@ Console::Console(bool cuts_over_at_once)
   sigemptyset(&signals_);
   // While SIGTTIN is blocked, a read in the background fails instead of stopping the process.
   for (const int number : {SIGUSR1, SIGCONT, SIGTTIN}) sigaddset(&signals_, number);
-  for (const int number : {SIGTERM, SIGINT, SIGHUP}) {
+  for (const int number : {SIGTERM, SIGINT, SIGHUP, SIGQUIT}) {
     // A blocked signal is delivered even if it is ignored, which would defeat nohup.
     struct sigaction action{};
     if (::sigaction(number, nullptr, &action) == 0 && action.sa_handler != SIG_IGN)

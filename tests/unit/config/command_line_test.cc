@@ -135,8 +135,8 @@ TEST(CommandLine, ToolOptionsMayAppearAnywhere) {
 }
 
 TEST(CommandLine, ACopySelectsDatabasesAndKeys) {
-  const CopyOptions copy = parsed({"--copy", "a:1", "b:2", "--source-db", "7", "--source-db=5,0,2", "--match",
-                                   "a*", "--match", "[bc],*", "--exclude", "-x", "--fence-all", "--dry-run"})
+  const CopyOptions copy = parsed({"--copy", "a:1", "b:2", "--source-db=5,0,2", "--match", "a*", "--match",
+                                   "[bc],*", "--exclude", "-x", "--fence-all", "--dry-run"})
                                .copy;
   EXPECT_THAT(copy.source_dbs, testing::ElementsAre(0, 2, 5));
   EXPECT_THAT(copy.matches, testing::ElementsAre("[bc],*", "a*"));
@@ -145,6 +145,8 @@ TEST(CommandLine, ACopySelectsDatabasesAndKeys) {
   using Arguments = std::vector<std::string>;
   for (const char* const list : {"", "1,", ",1", "1,,2", "-1", "1 2"})
     EXPECT_FALSE(parse_command_line(Arguments{"skein", "--copy", "a:1", "b:2", "--source-db", list})) << list;
+  EXPECT_FALSE(
+      parse_command_line(Arguments{"skein", "--copy", "a:1", "b:2", "--source-db=1", "--source-db=2"}));
   EXPECT_FALSE(parse_command_line(Arguments{"skein", "--copy", "a:1", "b:2", "--exclude", "--dry-run"}));
 }
 
