@@ -8,13 +8,14 @@
 
 namespace skein::rdb {
 
-enum class Loss : std::uint8_t { kIdempotentIds, kKeyMetadata, kBlessing };
+enum class Loss : std::uint8_t { kIdempotentIds, kKeyMetadata, kBlessing, kDistantExpiry };
 
 // The log messages, indexed by Loss.
-inline constexpr std::array<std::string_view, 3> kLossMessages{
+inline constexpr std::array<std::string_view, 4> kLossMessages{
     "the idempotent ids of a stream (XADD IDMP) are dropped",
     "key metadata from modules is dropped",
     "the protection from eviction (BLESS) is dropped",
+    "expiry times of hash fields after the year 4199 are set to that year",
 };
 
 class Losses {

@@ -15,7 +15,9 @@ class ExpiringHashBuilder : public ValueBuilder {
   void begin() override {
     hash_.reset();
     is_empty_ = true;
+    losses_ = {};
   }
+  [[nodiscard]] Losses losses() const override { return losses_; }
   [[nodiscard]] bool is_empty() const override { return is_empty_; }
   OwnedEntry finish(const ValueTarget& target) override {
     return expiring(hash_ ? hash_->finish(target.key) : nullptr, target);
@@ -26,6 +28,7 @@ class ExpiringHashBuilder : public ValueBuilder {
                   std::optional<UnixMillis> expiry) {
     is_empty_ = false;
     if (expiry && expiry->value < 0) return kNoTime;
+    if (expiry > kLatestFieldExpiry) losses_.add(Loss::kDistantExpiry);
     if (!target.keep) return nullptr;
     if (!hash_) hash_.emplace(*target.rules);
     const bool is_new = hash_->put(target.key, field, value, expiry);
@@ -35,6 +38,7 @@ class ExpiringHashBuilder : public ValueBuilder {
  private:
   std::optional<skein::HashBuilder> hash_;
   bool is_empty_ = true;
+  Losses losses_;
 };
 
 // Loads a Redis hash with field TTLs, in the kRelativeTtlFields or kAbsoluteTtlFields layout. A field's

@@ -60,6 +60,16 @@ class Redis6(Pair):
         self.assertIn("must be Redis 7.0 or later", run_copy(self.target, self.source, status=1))
 
 
+@needs("valkey-9.1")
+class Valkey9(unittest.TestCase):
+    def test_a_field_expiry_that_would_be_shortened_needs_allow_incomplete(self):
+        with release("valkey-9.1").server() as source, Server() as target:
+            source.ask("HSETEX", "hash", "PXAT", 2 ** 50, "FIELDS", 1, "field", "value")
+            self.assertRegex(run_copy(source, target, status=1), '"hash".*year 4199.*--allow-incomplete')
+            run_copy(source, target, "--resume", "--allow-incomplete", status=2)
+            self.assertEqual(b"value", target.ask("HGET", "hash", "field"))
+
+
 @needs("redis-8.8")
 class Redis8(unittest.TestCase):
     def test_the_plan_finds_a_vector_set(self):
