@@ -73,6 +73,8 @@ class Pair(unittest.TestCase):
         is_stopping = threading.Event()
         client = self.source.connect()
         client.ask("SELECT", db)
+        for command in commands:  # A copy can finish before the thread's first round.
+            client.request(*command)
 
         def run():
             with client:

@@ -99,6 +99,9 @@ class InBrowser(MigrationTest):
         self.wait_text(f'[data-node="{self.replica_of[self.target].address}"]', f"Replica of {self.target.address} · 0 B behind")
         self.check_appearance("healthy")
 
+        # Only an asynchronous shard waits for a paused replica before it hands over slots.
+        configure(self.servers, "sync-replication", "no")
+        self.cluster.settle()
         self.cluster.options["cluster-seeds"] = [server.address for server in self.primaries]
         added = [self.cluster.launch(host=host).wait_ready() for host in ("127.0.0.1", "127.0.0.2")]
         wait_until(lambda: all(len(nodes(server)) == 8 for server in self.servers), 30, "the new nodes to join")
@@ -111,6 +114,8 @@ class InBrowser(MigrationTest):
         owners = {server.address: own_slots(server) for server in self.primaries + added if own_slots(server)}
         wait_until(lambda: len(owners) == 4 and self.drawn_slots() == owners, 30, "the new slot map")
 
+        configure(self.servers, "sync-replication", "auto")
+        self.cluster.settle()
         configure(self.servers, "cluster-node-timeout", 8000)
         self.target.kill()
         self.wait_text(f'[data-node="{self.target.address}"]', "down.*figures are .* old")

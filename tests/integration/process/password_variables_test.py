@@ -65,7 +65,7 @@ class PasswordVariables(unittest.TestCase):
     def test_an_error_does_not_repeat_the_password_of_a_url(self):
         for task in ([], ["--check-config"], ["--check-takeover"]):
             done = subprocess.run([server_binary(), *task, "redis://:hunter2@127.0.0.1:1"], capture_output=True, text=True, check=False)
-            self.assertIn("...@127.0.0.1:1", done.stderr)
+            self.assertIn("127.0.0.1:1 cannot be checked" if "--check-takeover" in task else "...@127.0.0.1:1", done.stderr)
             self.assertNotIn("hunter2", done.stdout + done.stderr)
 
     def test_a_new_password_applies_after_config_rewrite(self):
