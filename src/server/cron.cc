@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <skein/config/config.h>
+#include <skein/net/tick_deadline.h>
 #include <skein/server/clients/client_turns.h>
 #include <skein/server/clients/turn.h>
 
@@ -18,7 +19,7 @@ int cron_frequency(const Settings& settings, std::size_t clients) {
 }
 
 void Cron::start() {
-  timer_.expires_after(std::chrono::milliseconds(1000 / hz_));
+  timer_.expires_at(next_tick_deadline(std::chrono::milliseconds(1000 / hz_)));
   timer_.async_wait([this](const asio::error_code& error) {
     if (error) return;
     run();

@@ -16,6 +16,7 @@
 #include <skein/net/bus_probe.h>
 #include <skein/net/dialer.h>
 #include <skein/net/loop_stream.h>
+#include <skein/net/tick_deadline.h>
 #include <skein/server/process/process.h>
 
 #include "cluster_start.h"
@@ -277,7 +278,7 @@ ClusterActions::LinkFigures ClusterRunner::link_figures(LinkId link) const {
 }
 
 void ClusterRunner::tick_later() {
-  timer_.expires_after(kClusterTick);
+  timer_.expires_at(next_tick_deadline(kClusterTick));
   timer_.async_wait([this](const asio::error_code& cancelled) {
     if (!cancelled) tick();
   });

@@ -35,7 +35,12 @@ bool is_primary_up_on_bus(const ClusterNode* node) {
 Readiness ServiceStatus::readiness() const {
   const Replication& replication = parts_.replication;
   const ClusterNode* const node = parts_.role.is_in_cluster() ? &parts_.role.cluster().node() : nullptr;
-  const SyncInfo sync = node != nullptr && parts_.role.is_replica() ? node->views.sync_info() : SyncInfo{};
+  // The cron calls this at every tick, and a linked member of the in-sync set needs no details.
+  const insync::Record* const record = node != nullptr ? node->sync.shard_record() : nullptr;
+  const bool is_in_sync =
+      record != nullptr && record->has(node->sync.sync_identity()) && replication.is_link_up();
+  const SyncInfo sync =
+      node != nullptr && parts_.role.is_replica() && !is_in_sync ? node->views.sync_info() : SyncInfo{};
   // A replica that was ready stays so while it reconnects for its shard's change of mode.
   const bool is_link_down = parts_.role.is_replica() && !replication.is_link_up() && !sync.is_switching;
   return decide_readiness(
