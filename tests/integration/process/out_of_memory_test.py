@@ -103,8 +103,9 @@ class OutOfMemory(unittest.TestCase):
         server.ask("SET", "k", "x" * 10_000)
         limit = virtual_size(server)
         resource.prlimit(server.pid, resource.RLIMIT_AS, (limit, limit))
-        # The worker has to keep what the sockets do not accept. That is about 5 MB for each client, and must fit in the freed 200 MB.
-        clients = [self.enterContext(server.connect()) for _ in range(16)]
+        # The worker has to keep what the sockets do not accept. That is 5 to 10 MB for each client, and twice that while a buffer grows.
+        # It must fit in the freed 200 MB.
+        clients = [self.enterContext(server.connect()) for _ in range(6)]
         for client in clients:
             client.ask("PING")
             client.send(b"GET k\r\n" * 1000)
