@@ -229,7 +229,7 @@ class Member final : private KnowledgeOwner, public Part {
   SlotTransfer transfer{owned,
                         {decisions, epochs, heartbeats, in_sync, marks, owners, guard, roles, records,
                          write_lease, own_claim, quorum}};
-  MigrationJobs migration_jobs{owned, {decisions, transfer, mf_state, marks, moves}};
+  MigrationJobs migration_jobs{owned, {decisions, transfer, mf_state, marks, moves, following}};
   ReplicaExchange exchange{owned,
                            {decisions, forming, heartbeats, in_sync, mf_state, migration_jobs, roles,
                             records}};

@@ -1,3 +1,6 @@
+#include <array>
+#include <ranges>
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -29,6 +32,53 @@ TEST(Handover, NoScenarioLosesAWrite) {
   for (const SyncScenario& scenario : handover_scenarios()) {
     for (std::uint64_t seed = 1; seed <= seeds_up_to(4); ++seed)
       EXPECT_EQ(scenario.run(seed), std::nullopt) << scenario.name << ", seed " << seed;
+  }
+}
+
+// The replica cannot be promoted and misses the job, so the data that it gives back has the migrated key.
+TEST(Handover, ASourceThatRestoresOlderDataDeletesTheMigratedKeys) {
+  constexpr Slot kSlot{0};
+  constexpr Slot kEarlierSlot{1};
+  constexpr Slot kKeptSlot{2};
+  for (const auto [is_synchronous, had_job] :
+       std::views::cartesian_product(std::array{false, true}, std::array{false, true})) {
+    SCOPED_TRACE(testing::Message() << "synchronous " << is_synchronous << ", earlier job " << had_job);
+    Sim sim(Seed{1});
+    const Cluster cluster = sim.cluster({.sync_replication = yes_or_no(is_synchronous)});
+    Host& source = sim.host(cluster.primary(Shard{0}));
+    Host& replica = sim.host(cluster.replicas(Shard{0}).front());
+    const Host& target = sim.host(cluster.primary(Shard{1}));
+    replica.configure([](NodeSettings& settings) { settings.replica_no_failover = true; });
+    sim.data().migrations().use(3, [](const Host& /*host*/) {});
+    sim.data().on_operated(kSlot);
+    sim.data().on_operated(kEarlierSlot);
+    sim.run_for(3s);
+    const auto migrate = [&](Slot slot) {
+      MigrationRequest request{{}, target.node_id()};
+      request.slots.set(slot);
+      return source.operate([&](ClusterNode& node, Now now) {
+        return node.migrator().start_exports({&request, 1}, now);
+      }) && sim.run_until([&] { return !source.migrator().is_busy(); }, 20s);
+    };
+    ASSERT_TRUE(!had_job || migrate(kEarlierSlot));
+    for (const Slot slot : {kKeptSlot, kSlot})
+      source.take_request({.slot = slot, .key = 0, .reply = [](const WriteReply& /*reply*/) {}});
+    const auto has_key = [&](Host& host) { return !host.data().data().keys(kSlot).empty(); };
+    ASSERT_TRUE(sim.run_until([&] { return has_key(replica); }, 1s));
+    sim.cut_off(replica.id());
+    sim.run_for(10s);
+
+    ASSERT_TRUE(migrate(kSlot));
+    ASSERT_TRUE(sim.run_until([&] { return !has_key(source); }, 1s));
+
+    source.kill();
+    sim.network().break_links(replica.machine());
+    source.lose_data();
+    sim.heal();  // This also starts the source.
+    const auto is_restoring = [&] { return source.data().facts().is_replicating; };
+    ASSERT_TRUE(sim.run_until(is_restoring, 20s, 50us));
+    ASSERT_TRUE(sim.run_until([&] { return !is_restoring(); }, 20s));
+    EXPECT_TRUE(sim.run_until([&] { return !has_key(source) && !has_key(replica); }, 20s));
   }
 }
 

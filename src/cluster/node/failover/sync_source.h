@@ -38,6 +38,8 @@ class SyncSource final : public Part {
   // Returns whether this node is a replica whose server still acts as a primary, usually because nodes.conf
   // is being saved. Its data may be empty or outdated, and no recovery protects the other replicas any more.
   [[nodiscard]] bool is_demotion_pending() const { return server_is_primary_ && self().is_replica(); }
+  // Returns whether this node is a primary that restores its data from a replica.
+  [[nodiscard]] bool is_restoring() const { return self().is_primary() && replicating_; }
 
   // Returns whether this replica must leave the stream of the link with this token unapplied, because another
   // node is replacing its source. A late write could put this node ahead of the successor, which costs a full

@@ -9,6 +9,7 @@
 #include <skein/cluster/node/types/names.h>
 #include <skein/cluster/topology/slot_ranges.h>
 
+#include "failover/sync_source.h"
 #include "migration/slot_transfer.h"
 #include "slots/slot_moves.h"
 #include "state/decisions.h"
@@ -276,8 +277,19 @@ void MigrationJobs::set_draining(bool is_draining) { uses_.transfer.set_draining
 void MigrationJobs::follow_marks(std::string_view text) {
   // Accept the state even if this node is a primary, because a replica that has just been promoted can still
   // be applying the old primary's stream.
-  if (auto marks = parse_migration_marks(text)) return uses_.store.set(std::move(*marks));
-  log(EventLevel::kWarning, "Ignoring invalid slot migration state from this node's primary");
+  auto marks = parse_migration_marks(text);
+  if (!marks)
+    return log(EventLevel::kWarning, "Ignoring invalid slot migration state from this node's primary");
+  // The replica from which this primary restores its data may have missed a job. Its data then has keys in
+  // slots that have left the shard, and only this node knows that they are leftovers.
+  if (const MigrationMarks& own = uses_.store.marks();
+      uses_.following.is_restoring() && !own.shard.is_none()) {
+    if (marks->shard.is_none()) return;
+    SlotBitmap departed = (own.leftovers | own.slots) - topology_.slots_of(kSelf);
+    if (marks->phase != MigrationPhase::kNone) departed = departed - marks->slots;
+    marks->leftovers = marks->leftovers | departed;
+  }
+  uses_.store.set(std::move(*marks));
 }
 
 const MigrationMarks& MigrationJobs::marks() const { return uses_.store.marks(); }

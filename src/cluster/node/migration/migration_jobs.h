@@ -17,6 +17,7 @@ class SlotTransfer;
 class ManualFailoverState;
 class MarkStore;
 class SlotMoves;
+class SyncSource;
 
 class MigrationJobs final : public Part, public SlotMigrator {
  public:
@@ -26,6 +27,7 @@ class MigrationJobs final : public Part, public SlotMigrator {
     const ManualFailoverState& mf_state;
     MarkStore& store;
     const SlotMoves& moves;
+    const SyncSource& following;
   };
   MigrationJobs(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}
 
