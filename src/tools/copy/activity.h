@@ -46,6 +46,8 @@ class WriterSigns {
   // `counts` has the commands that must stand still.
   void observe(const CallCounts& counts, MonoTime now);
 
+  // The start of the announcements counts as a change, because a key may have changed just before it.
+  void on_announcements_begin(MonoTime now) { key_changed_at_ = now; }
   // Reports that a selected key exists after its name was announced. An announcement names no database, so it
   // does not count if `digest` shows that the value is the same as at the previous one.
   void on_announced(std::string_view key, std::optional<std::size_t> digest, MonoTime now);

@@ -90,6 +90,8 @@ Result<void> Session::poll(LayoutCheck check) {
       (3 * poll_time_ + std::chrono::ceil<milliseconds>(2 * (polled_at_ - began_at)) + milliseconds{3}) / 4;
   context_.leaves_keys = context_.leaves_keys || feed_.has_skipped_names();
   if (auto safe = check_fence_is_safe(); !safe) return safe;
+  if (watches_keys() && !std::exchange(has_watched_keys_, true))
+    context_.writers.on_announcements_begin(polled_at_);
   context_.writers.observe(list_writes(), polled_at_);
   const bool looks_closely = seeks_workers_ && !context_.console.request().is_forced();
   if (auto seen = observe_workers(context_, source_, looks_closely, polled_at_); !seen) return seen;

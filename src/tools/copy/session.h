@@ -89,6 +89,7 @@ class Session {
   bool is_open_ = false;
   bool seeks_workers_ = false;
   bool has_fenced_ = false;
+  bool has_watched_keys_ = false;
   bool has_stray_keys_ = false;  // A node has keys in slots that it does not own.
   bool has_named_large_keys_ = false;
 };

@@ -6,6 +6,7 @@ import os
 import re
 import shutil
 import sys
+import time
 import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -120,6 +121,11 @@ class Selection(Pair):
         stop()
         copy.finish()
         assert_equal_data([self.source], [self.target], *selection)
+
+    def test_a_quick_copy_still_watches_the_selected_keys_for_the_quiet_time(self):
+        started = time.monotonic()
+        run_copy(self.source, self.target, "--exclude", "key:2")
+        self.assertGreaterEqual(time.monotonic() - started, 2)
 
     def test_rule_9_a_selected_key_changes_during_the_last_pass(self):
         selection = ("--exclude", "key:2")
