@@ -120,7 +120,9 @@ class WithoutDisks(unittest.TestCase):
         self.cluster.options["cluster-seeds"] = [f"127.0.0.1:{port}" for port in self.cluster.ports]
         servers = self.enterContext(self.cluster).servers
         wait_until(lambda: all(readiness(server) == "ready" for server in servers), 30, "all nodes to be ready")
-        self.assertEqual(shards * replicas, sum(server.info("replication").get("master_link_status") == "up" for server in servers))
+        # Every replica has synced. It may be reconnecting, because its shard turns synchronous replication on.
+        links = [link for link in (server.info("replication") for server in servers) if link["role"] == "slave"]
+        self.assertEqual(shards * replicas, sum(link.get("master_link_down_since_seconds") != "-1" for link in links), links)
         primary = min(servers, key=lambda server: server.port)
         primary.ask("SET", "b", "kept")
         return primary, [server for server in servers if server.info("replication").get("master_port") == str(primary.port)]

@@ -152,12 +152,9 @@ class Holds(SyncTest):
             self.held[self.send_until_throttled(writes)] = OK * 100_000
             readers = [self.send(("EXISTS", key)) for key in others]
             wait_until(lambda: sum(map(has_input, readers)) >= 180, 15, "nearly all reads")
-            self.held |= {reader: ONE for reader in readers if not self.is_answered(reader)}
-
-    def is_answered(self, client):
-        """Requires that the client's request was sent before this call."""
-        self.primary.ask("EXISTS", "unused")
-        return has_input(client)
+            # Any other key could share a hash bucket with an uncommitted one. When this read returns, the earlier ones have run.
+            self.primary.ask("EXISTS", next(key for key, reader in zip(others, readers) if has_input(reader)))
+            self.held |= {reader: ONE for reader in readers if not has_input(reader)}
 
     def test_a_throttled_client_that_has_closed_its_side_is_served_to_the_end(self):
         with self.replica_stopped():
