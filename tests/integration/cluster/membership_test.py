@@ -186,7 +186,8 @@ class NewShard(Membership):
         wait_until(lambda: replica.ask("FUNCTION", "LIST"), 15, "the library at the replica")
         for server in (replica, self.old, self.new):
             server.kill()
-        self.assertEqual(1, len(self.new.start().ask("FUNCTION", "LIST")))
+        # FUNCTION LIST would be refused, because a restarted synchronous primary cannot confirm its role alone.
+        self.assertEqual("1", self.new.start().info("memory")["number_of_libraries"])
 
     def test_a_refused_copy_is_reported_and_retried(self):
         self.join(masteruser="sync")

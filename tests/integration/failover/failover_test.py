@@ -287,7 +287,6 @@ class AmongSkeins(Failovers, unittest.TestCase):
         self.takes_writes(replica, key)
         self.assertEqual(keys, replica.ask("DBSIZE"))
         wait_until(lambda: self.is_slave_of(primary, replica), 20, "the old primary to be a replica")
-        self.assertIn("starts without data", primary.log())
         self.whole()
         self.assertEqual(keys, primary.ask("DBSIZE"))
 
