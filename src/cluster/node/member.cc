@@ -266,6 +266,8 @@ void Member::settle_service(Now now) {
     recovery_log.on_shard_recovers();
   recovery_log.set_proven(succession.is_proven());
   recovery_log.update(guard.progress());
+  if (const NodeIndex source = recovery_log.take_source_to_ping(); !source.is_none())
+    heartbeats.ping(source, now);
   if (open_slots.note_changes()) heartbeats.show_open_slots(now);
 }
 

@@ -68,21 +68,39 @@ void RecoveryLog::track_source(bool has_synced) {
   const NodeIndex primary = self().primary;
   if (primary.is_none()) return source_.reset();
   const NodeId& id = topology_.node(primary).id;
+  if (source_ && source_->id == id) source_->last_packet_before_leaving.reset();
   const bool has_advanced =
       has_synced && source_ && source_->id == id && source_->received < data_.stamp.offset;
   if (has_new_link || has_advanced)
     source_ = Source{id, data_.stamp.offset, links(primary).in, links(primary).out};
 }
 
-bool RecoveryLog::is_data_held_elsewhere() const {
-  const NodeIndex source = source_ ? topology_.find(source_->id) : kNoNode;
-  if (source.is_none() || source == self().primary) return false;
+NodeIndex RecoveryLog::find_running_former_source() const {
+  const NodeIndex primary = self().primary;
+  if (!source_ || primary.is_none() || topology_.node(primary).id == source_->id) return kNoNode;
+  const NodeIndex source = topology_.find(source_->id);
+  if (source.is_none()) return kNoNode;
   // A new connection can mean a restart. The source's offset cannot show that it has kept its data, because
   // it may have synced or accepted writes since.
   const NodeLinks& link = links(source);
   const bool may_have_restarted = link.in != source_->in || link.out != source_->out;
   const Node& node = topology_.node(source);
-  return !may_have_restarted && !node.has_failed() && !node.is_suspected() && link.can_send();
+  return !may_have_restarted && !node.has_failed() && !node.is_suspected() && link.can_send() ? source
+                                                                                              : kNoNode;
+}
+
+NodeIndex RecoveryLog::take_source_to_ping() {
+  if (!source_ || source_->last_packet_before_leaving) return kNoNode;
+  const NodeIndex source = find_running_former_source();
+  if (!source.is_none()) source_->last_packet_before_leaving = health_.at(source).data_received;
+  return source;
+}
+
+// A host that loses power closes no connection, and is suspected only after the node timeout.
+bool RecoveryLog::is_data_held_elsewhere() const {
+  const NodeIndex source = find_running_former_source();
+  return !source.is_none() && source_ && source_->last_packet_before_leaving &&
+         health_.at(source).data_received > *source_->last_packet_before_leaving;
 }
 
 }  // namespace skein::member

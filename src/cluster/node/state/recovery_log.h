@@ -33,9 +33,14 @@ class RecoveryLog final : public Part {
   [[nodiscard]] RecoveryPoints points() const;
   // Returns whether this replica follows another primary now, and the source of its data has kept running.
   [[nodiscard]] bool is_data_held_elsewhere() const;
+  // Returns the source of this replica's data, once, when the replica has just left it. The caller must ping
+  // that node, because only an answer shows that it is still running.
+  [[nodiscard]] NodeIndex take_source_to_ping();
 
  private:
   void track_source(bool has_synced);
+  // Returns the source that this replica has left, or kNoNode if there are signs that it has stopped.
+  [[nodiscard]] NodeIndex find_running_former_source() const;
 
   const Uses uses_;
   RecoveryPoints points_;
@@ -54,6 +59,7 @@ class RecoveryLog final : public Part {
     ReplOffset received;
     LinkId in;
     LinkId out;
+    std::optional<MonoTime> last_packet_before_leaving = std::nullopt;
   };
   std::optional<Source> source_;
 };
