@@ -93,7 +93,8 @@ void OrdinaryEvents::start(const Group& group, nanoseconds within) {
       sim_.journal().count(FaultKind::kEmptyRestart);
       host->lose_data();
       rule_.on_files_lost(*host);
-    } else if (random_.one_in(10)) {
+    } else if (random_.one_in(10) && older_files_[host].offset() <= host->data().data().offset()) {
+      // The offsets are compared because, after a loss, that file can be newer than the data of the node.
       sim_.journal().count(FaultKind::kStaleRestart);
       host->note("gets an older file");
       host->restore_backup(older_files_[host]);
