@@ -11,6 +11,11 @@ TEST(LossySeeds, TheOtherHostsKeepEveryWrite) {
   EXPECT_GE(sum->count(EventKind::kElectionWon), sum->seeds);
 }
 
+// In this run, a primary that loses packets answers one check promptly by chance, after it has failed others.
+TEST(Members, AFewPromptAnswersDoNotClearAPrimaryThatLosesPackets) {
+  EXPECT_EQ(run_lossy_seed(Seed{1951621547}).broken, std::nullopt);
+}
+
 TEST(Members, EachScenarioPasses) {
   for (const SyncScenario& scenario : member_scenarios()) {
     for (std::uint64_t seed = 1; seed <= seeds_up_to(4); ++seed)

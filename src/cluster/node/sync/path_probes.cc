@@ -16,7 +16,8 @@ constexpr int kAnswersAsProof = 64;
 constexpr milliseconds kShortestPathProbe{300};
 constexpr milliseconds kLongestPathProbe{1000};
 // If both nodes have answered late, the probe goes on, so that one stall of a healthy member does not count
-// as much as the primary's packet loss.
+// as much as the primary's packet loss. It also goes on if the primary has failed the previous probe, because
+// a path that loses packets can give a few prompt answers by chance.
 constexpr int kExtensionFactor = 4;
 
 }  // namespace
@@ -77,9 +78,12 @@ insync::PathVerdict PathProbes::decide(const Probe& probe, MonoTime now) const {
       is_silent(health_.at(topology_.find(probe.other.node)), now, duration()))
     return kOtherFails;
   if (now - probe.started_at < duration()) return kUnknown;
-  if (probe.asker.is_reliable(now)) return kAskerAnswers;
+  const bool may_extend = now - probe.started_at < kExtensionFactor * duration();
+  const bool has_failed_before =
+      uses_.reports.peer(probe.asker.node).links_to_send.verdict == kOnlyAskerFails;
+  if (probe.asker.is_reliable(now)) return has_failed_before && may_extend ? kUnknown : kAskerAnswers;
   if (probe.other.is_reliable(now)) return kOnlyAskerFails;
-  return now - probe.started_at < kExtensionFactor * duration() ? kUnknown : kOtherFails;
+  return may_extend ? kUnknown : kOtherFails;
 }
 
 void PathProbes::update(Now now) {
