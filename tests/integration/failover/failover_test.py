@@ -28,10 +28,11 @@ class Failovers:
 
     PRIMARIES = [SKEIN] * 3
     REPLICAS = [SKEIN] * 3
+    EXTRA_OPTIONS = {}
 
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster([*cls.PRIMARIES, *cls.REPLICAS], **OPTIONS).start()
+        cls.cluster = Cluster([*cls.PRIMARIES, *cls.REPLICAS], **OPTIONS, **cls.EXTRA_OPTIONS).start()
         try:
             cls.cluster.create(replicas=1)
             cls.ids = {own_id(server): server for server in cls.cluster.servers}
@@ -178,6 +179,20 @@ class Failovers:
         self.nothing_lost(writer)
         return gap
 
+    def started_empty(self, primary, replica):
+        key = self.a_key_of(primary)
+        keys = primary.ask("DBSIZE")
+        primary.kill()
+        (primary.folder / "dump.rdb").unlink(missing_ok=True)
+        primary.start()
+        # On a busy machine it has been replaced by now.
+        self.assertRegex(self.request(primary, "GET", key), rb"^-(CLUSTERDOWN|MOVED|MASTERDOWN) ")
+        self.takes_writes(replica, key)
+        self.assertEqual(keys, replica.ask("DBSIZE"))
+        wait_until(lambda: self.is_slave_of(primary, replica), 20, "the old primary to be a replica")
+        self.whole()
+        self.assertEqual(keys, primary.ask("DBSIZE"))
+
 
 def own_id_of(test, server):
     return next((node for node, each in test.ids.items() if each is server), "")
@@ -276,19 +291,17 @@ class AmongSkeins(Failovers, unittest.TestCase):
 
     @deep
     def test_started_empty(self):
+        self.started_empty(*self.pair())
+
+
+class Asynchronous(Failovers, unittest.TestCase):
+    EXTRA_OPTIONS = {"sync-replication": "no"}
+
+    @deep
+    def test_started_empty(self):
         primary, replica = self.pair()
-        key = self.a_key_of(primary)
-        keys = primary.ask("DBSIZE")
-        primary.kill()
-        (primary.folder / "dump.rdb").unlink(missing_ok=True)
-        primary.start()
-        # On a busy machine it has been replaced by now.
-        self.assertRegex(self.request(primary, "GET", key), rb"^-(CLUSTERDOWN|MOVED|MASTERDOWN) ")
-        self.takes_writes(replica, key)
-        self.assertEqual(keys, replica.ask("DBSIZE"))
-        wait_until(lambda: self.is_slave_of(primary, replica), 20, "the old primary to be a replica")
-        self.whole()
-        self.assertEqual(keys, primary.ask("DBSIZE"))
+        self.started_empty(primary, replica)
+        self.assertIn("starts without data", primary.log())
 
 
 class AllStartEmpty(unittest.TestCase):

@@ -94,7 +94,8 @@ void OrdinaryEvents::start(const Group& group, nanoseconds within) {
       host->lose_data();
       rule_.on_files_lost(*host);
     } else if (random_.one_in(10) && older_files_[host].offset() <= host->data().data().offset()) {
-      // The offsets are compared because, after a loss, that file can be newer than the data of the node.
+      // After a loss, the saved file can be newer than the node's data. It is not restored then, because the
+      // shard may complete a recovery from the node's earlier report before it hears of the file.
       sim_.journal().count(FaultKind::kStaleRestart);
       host->note("gets an older file");
       host->restore_backup(older_files_[host]);

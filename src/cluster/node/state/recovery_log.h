@@ -33,8 +33,8 @@ class RecoveryLog final : public Part {
   [[nodiscard]] RecoveryPoints points() const;
   // Returns whether this replica follows another primary now, and the source of its data has kept running.
   [[nodiscard]] bool is_data_held_elsewhere() const;
-  // Returns the source of this replica's data, once, when the replica has just left it. The caller must ping
-  // that node, because only an answer shows that it is still running.
+  // Returns the former primary once after this replica has left it, and otherwise kNoNode. The caller must
+  // ping that node, because only an answer shows that it is still running.
   [[nodiscard]] NodeIndex take_source_to_ping();
 
  private:
