@@ -113,6 +113,11 @@ def grows_silently(command):
     return command[0].upper() == b"BITFIELD" and b"FAIL" in map(bytes.upper, command)
 
 
+def leaves_an_empty_hash(family, command):
+    """Redis 6.2.6 creates the hash before it refuses an infinite increment, and neither announces nor replicates that."""
+    return family == "redis-6.2" and command[0].upper() == b"HINCRBYFLOAT" and b"inf" in command[-1].lower()
+
+
 def crashes(family, command):
     """Redis 6.2.6 aborts or hangs if these commands get a huge number."""
     return (family == "redis-6.2" and command[0].upper() in (b"SETRANGE", b"SRANDMEMBER", b"ZRANDMEMBER", b"HRANDFIELD")
@@ -142,6 +147,8 @@ class Writer(threading.Thread):
             return self.target.family != "redis-7.0"
         if b"server.register" in command[-1]:  # Redis lacks this name for the Lua API.
             return not self.target.family.startswith("redis")
+        if leaves_an_empty_hash(self.source.family, command):
+            return False
         return name not in NOT_RANDOM and not grows_silently(command) and not crashes(self.source.family, command)
 
     def send(self, server, db, command):
