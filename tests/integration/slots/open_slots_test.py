@@ -69,6 +69,8 @@ class HalfMoved(unittest.TestCase):
 
     def fixed(self, server):
         wait_until(self.all_are_seen, 30, "all to be there again")
+        # A restarted primary claims its slots until it has heard of its successor.
+        self.cluster.wait_agreed()
         done = run_redis_cli("--cluster", "fix", server.address, "--cluster-yes", given="yes\n" * 4, timeout=60)
         self.assertEqual(0, done.returncode, done.stdout)
         self.cluster.wait_agreed()
