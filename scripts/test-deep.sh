@@ -45,7 +45,8 @@ deep_asan() {
 # freeing memory.
 deep_tsan() {
   local status=0
-  build tsan integration_programs unit_net unit_disk unit_server
+  build tsan integration_programs unit_net unit_disk unit_server command_tests
+  build/tsan/bin/command_tests --gtest_filter='Snapshot*' || status=1
   run_in_process tsan -R '^unit_(net|disk|server)$' || status=1
   run_end_to_end tsan -j "$((cores < 9 ? cores + 1 : 10))" \
     -L '^(quick|area_(cluster|encryption|keyspace|persistence|process|replicas|scripts|threads))$' || status=1
@@ -212,6 +213,13 @@ deep_paths() {
     xargs -P 4 -I{} env SKEIN_SHARD={}/4 /usr/bin/python3 tests/integration/data_paths/data_paths_test.py
 }
 
+# Background snapshots must equal a SAVE for 20,000 seeds, and that test must notice each missing hook.
+deep_snapshots() {
+  build release command_tests
+  SKEIN_SNAPSHOT_SEEDS=20000 SKEIN_SNAPSHOT_FIRST_SEED=$((RANDOM * 20000)) build/release/bin/command_tests --gtest_filter='Snapshot*'
+  tests/command/keys/omitted_hooks.py build/release
+}
+
 deep_conformance() {
   build release skein-server
   SKEIN_SERVER=$root/build/release/bin/skein-server scripts/conformance.sh "$@"
@@ -352,7 +360,7 @@ deep_fresh() { /usr/bin/python3 tests/integration/packaging/fresh_system_test.py
 
 deep_arm64() { scripts/test-arm64.sh; }
 
-computing=(tidy batches sim settings fuzz)
+computing=(tidy batches sim settings snapshots fuzz)
 serving=(fresh long asan tsan threads advice trials faults availability audit queues copy migration placement paths conformance differential hostile scripts families upgrade encryption kubernetes release packages lifecycle arm64 soak)
 
 # Runs those of the given parts that were requested.

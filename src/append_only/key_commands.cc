@@ -3,6 +3,7 @@
 #include <array>
 #include <charconv>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <skein/base/text.h>
@@ -24,21 +25,26 @@ class Elements {
   Elements(CommandSink& out, std::string_view name, std::string_view key, std::size_t count)
       : out_(out), name_(name), key_(key), left_(count) {}
 
-  void add(std::initializer_list<std::string_view> element) {
+  // Returns true if the command that has this element has been written.
+  bool add(std::initializer_list<std::string_view> element) {
     constexpr std::size_t kElementsPerCommand = 64;
     constexpr std::size_t kBytesPerCommand = std::size_t{256} << 10;
     std::size_t bytes = buffer_.size();
     for (const std::string_view argument : element) bytes += argument.size();
     if (--left_ == 0 || sizes_.size() / element.size() + 1 == kElementsPerCommand ||
-        bytes >= kBytesPerCommand)
-      return end_command_with(element);
+        bytes >= kBytesPerCommand) {
+      end_command_with(element);
+      return true;
+    }
     // Copy the arguments, because an element that is stored as an integer was formatted into a temporary
     // buffer.
     for (const std::string_view argument : element) {
       buffer_ += argument;
       sizes_.push_back(argument.size());
     }
+    return false;
   }
+  [[nodiscard]] std::string_view key() const { return key_; }
 
  private:
   void end_command_with(std::initializer_list<std::string_view> element) {
@@ -59,7 +65,7 @@ class Elements {
 
   CommandSink& out_;
   std::string_view name_;
-  std::string_view key_;
+  std::string key_;  // A snapshot writes the elements when the entry may be gone.
   std::size_t left_;
   std::string buffer_;
   std::vector<std::size_t> sizes_;
@@ -67,39 +73,62 @@ class Elements {
 
 void write_string(CommandSink& out, const Entry& entry) {
   Entry::Scratch scratch;
-  out.add({"SET", entry.key(), entry.bytes(scratch)});
+  out.write_set(entry.key(), entry.bytes(scratch));
+}
+
+// Calls `add(elements, part)` for each part of a collection of `count` elements.
+template <typename Add>
+void write_collection(CommandSink& out, std::string_view command, const Entry& entry, std::size_t count,
+                      Add add) {
+  write_parts(out.deferral(), entry, count,
+              [elements = Elements(out, command, entry.key(), count),
+               add = std::move(add)](const ValuePart& part) mutable { add(elements, part); });
 }
 
 void write_list(CommandSink& out, const Entry& entry) {
-  const ListView list(entry);
-  Elements elements(out, "RPUSH", entry.key(), list.size());
-  list.each([&](std::string_view element) { elements.add({element}); });
+  write_collection(out, "RPUSH", entry, ListView(entry).size(),
+                   [](Elements& elements, const ValuePart& piece) {
+                     ListPiece{piece.bytes, piece.count}.each(
+                         [&](std::string_view element) { elements.add({element}); });
+                   });
 }
 
 void write_set(CommandSink& out, const Entry& entry) {
-  const SetView set(entry);
-  Elements members(out, "SADD", entry.key(), set.size());
-  set.each([&](std::string_view member) { members.add({member}); });
+  write_collection(out, "SADD", entry, SetView(entry).size(),
+                   [](Elements& members, const ValuePart& member) { members.add({member.name}); });
 }
 
 void write_zset(CommandSink& out, const Entry& entry) {
-  const ZsetView set(entry);
-  Elements members(out, "ZADD", entry.key(), set.size());
-  std::array<char, 32> text;  // Holds the shortest decimal form that parses back to the same score.
-  set.each([&](std::string_view member, double score) {
-    const char* const end = std::to_chars(text.begin(), text.end(), score).ptr;
-    members.add({std::string_view(text.data(), static_cast<std::size_t>(end - text.data())), member});
-  });
+  write_collection(
+      out, "ZADD", entry, ZsetView(entry).size(), [](Elements& members, const ValuePart& member) {
+        std::array<char, 32> text;  // Holds the shortest decimal form that parses back to the same score.
+        const char* const end = std::to_chars(text.begin(), text.end(), member.score).ptr;
+        members.add({std::string_view(text.data(), end), member.name});
+      });
 }
 
+// The TTLs of fields follow the HSET that creates them.
 void write_hash(CommandSink& out, const Entry& entry) {
-  const HashView hash(entry);
-  Elements fields(out, "HSET", entry.key(), hash.size());
-  hash.each([&](std::string_view field, std::string_view value) { fields.add({field, value}); });
-  if (!hash.has_expiries()) return;
-  hash.each_with_expiry([&](std::string_view field, std::string_view, std::optional<UnixMillis> expiry) {
-    if (expiry) out.add({"HPEXPIREAT", entry.key(), Digits(expiry->value), "FIELDS", "1", field});
-  });
+  using Expiries = std::vector<std::pair<std::string, UnixMillis>>;
+  write_collection(out, "HSET", entry, HashView(entry).size(),
+                   [&out, expiries = Expiries()](Elements& fields, const ValuePart& field) mutable {
+                     if (field.expiry) expiries.emplace_back(field.name, *field.expiry);
+                     if (!fields.add({field.name, field.bytes})) return;
+                     for (const auto& [name, expiry] : std::exchange(expiries, {}))
+                       out.add({"HPEXPIREAT", fields.key(), Digits(expiry.value), "FIELDS", "1", name});
+                   });
+}
+
+void write_module_value(CommandSink& out, const Entry& entry) {
+  const ModuleType& type = module_type(module_of(entry.type()));
+  const EmitCommand emit = [&out](std::initializer_list<std::string_view> arguments) { out.add(arguments); };
+  type.write_commands(entry, emit);
+  if (type.write_range == nullptr) return;
+  write_parts(out.deferral(), entry, type.array_bytes(entry),
+              [&type, emit, key = std::string(entry.key()),
+               offset = std::size_t{0}](const ValuePart& range) mutable {
+                type.write_range(key, std::exchange(offset, offset + range.count), range.bytes, emit);
+              });
 }
 
 void write_value(CommandSink& out, const Entry& entry, const KeyCommandOptions& options) {
@@ -111,8 +140,7 @@ void write_value(CommandSink& out, const Entry& entry, const KeyCommandOptions& 
     case ValueType::kHash: return write_hash(out, entry);
     case ValueType::kStream: return write_stream_commands(entry, options, out);
   }
-  module_type(module_of(entry.type()))
-      .write_commands(entry, [&](std::initializer_list<std::string_view> arguments) { out.add(arguments); });
+  write_module_value(out, entry);
 }
 
 }  // namespace

@@ -14,8 +14,8 @@ using namespace rewrite_step;
 namespace {
 
 constexpr seconds kTryEvery{5};
-// Each attempt costs a fork. After this many failures, the next attempt waits until free disk space has grown
-// or a minute has passed.
+// Each attempt costs a snapshot. After this many failures, the next attempt waits until free disk space has
+// grown or a minute has passed.
 constexpr std::uint64_t kFewFailures = 3;
 constexpr seconds kLongestPause{60};
 constexpr std::uint64_t kMinFreed = 1024 * 1024;
@@ -78,7 +78,7 @@ RewritePlan RewriteMachine::advance(const FirstIncrCreated& step, const Results&
   // be restoring a backup under the same names.
   if (found.old_files_are_gone) next.forget_history();
 
-  Plan plan{.then = FirstForked{step.turns_on}};
+  Plan plan{.then = FirstBaseStarted{step.turns_on}};
   plan.effects.push_back(facts.stream.is_on ? RewriteEffect{StartOver{facts.stream.end}}
                                             : RewriteEffect{BeginStream{}});
   const auto tried = std::exchange(enabled_->tried, file);
@@ -87,7 +87,7 @@ RewritePlan RewriteMachine::advance(const FirstIncrCreated& step, const Results&
   return plan;
 }
 
-RewritePlan RewriteMachine::advance(const FirstForked& step, const Results& found, const Inputs& facts) {
+RewritePlan RewriteMachine::advance(const FirstBaseStarted& step, const Results& found, const Inputs& facts) {
   if (!found.outcome) work_ = Idle{};
   return end_try(step.turns_on, found.outcome, facts);
 }
@@ -104,14 +104,14 @@ RewritePlan RewriteMachine::end_try(bool turns_on, const Result<void>& outcome, 
 }
 
 RewritePlan RewriteMachine::on_first_base(Manifest next, const BaseOutcome& base, const Inputs& facts) {
-  // The child was killed for a reason unrelated to the disk, so retry without counting a failure.
+  // The snapshot was cancelled for a reason unrelated to the disk, so retry without counting a failure.
   if (base.path.empty()) {
     enabled_->is_due = true;
     return {};
   }
   pace_.on_ended(base.written.has_value(), facts.now);
   if (!base.written) return fail_first_base(base.written.error(), facts);
-  // Discard the base file if its incremental file was lost while the child was running.
+  // Discard the base file if its incremental file was lost while the snapshot was running.
   if (is_due()) return drop(base);
   return {.effects = {persist(std::move(next), base.path, true, facts)}};
 }

@@ -1,5 +1,5 @@
-// RewriteMachine's phase changes and periodic work, and the steps that all rewrites share: forking, handling
-// the child's exit, and committing the new base file to the manifest.
+// RewriteMachine's phase changes and periodic work, and the steps that all rewrites share: starting a
+// snapshot, handling its end, and committing the new base file to the manifest.
 #include <skein/append_only/rewrite_machine.h>
 
 #include <fmt/format.h>
@@ -31,7 +31,7 @@ bool RewriteMachine::is_changing_files() const {
 }
 
 bool RewriteMachine::is_busy(const Inputs& facts) const {
-  return facts.has_child || facts.is_loading || is_changing_files();
+  return facts.has_snapshot || facts.is_loading || is_changing_files();
 }
 
 bool RewriteMachine::has_grown(const Inputs& facts) const {
@@ -58,7 +58,7 @@ RewritePlan RewriteMachine::advance(const LockedToEnable&, const Results& found,
   if (!found.outcome)
     return {.effects = {cannot_write(found.outcome.error())}, .reply = refusal(found.outcome.error())};
   enabled_ = Enabled{};
-  // Do not fork inside a transaction, because its writes are already in the dataset but have not been
+  // Do not start inside a transaction, because its writes are already in the dataset but have not been
   // propagated yet.
   if (!is_busy(facts) && !facts.is_in_transaction) return try_first_base(true, facts);
   enabled_->is_due = true;
@@ -71,7 +71,7 @@ RewritePlan RewriteMachine::advance(const LockedToEnable&, const Results& found,
 // the final fsync may fail and call back into this state machine.
 RewritePlan RewriteMachine::turn_off(const Inputs& facts) const {
   SKEIN_ASSERT(enabled_.has_value());
-  Plan plan{.effects = {KillChild{.spares_snapshot = true}}, .then = ClosedToDisable{}};
+  Plan plan{.effects = {CancelSnapshot{.spares_snapshot = true}}, .then = ClosedToDisable{}};
   if (facts.stream.is_on) plan.effects.emplace_back(EndStream{.writes_out = phase() == Phase::kOn});
   plan.effects.emplace_back(ResetDurable{.has_file = false});
   return plan;
@@ -144,7 +144,7 @@ RewritePlan RewriteMachine::advance(const HistoryForgotten&, const Results& foun
 RewritePlan RewriteMachine::on_cron(MonoTime now, const Inputs& facts) const {
   Plan plan{.then = CronPrepared{now}};
   if (enabled_ && phase() != Phase::kAwaitingData) plan.effects.emplace_back(NoteDump{});
-  if (is_due() || is_scheduled_ || has_grown(facts)) plan.effects.emplace_back(EndStalledChild{});
+  if (is_due() || is_scheduled_ || has_grown(facts)) plan.effects.emplace_back(EndStalledSnapshot{});
   return plan;
 }
 
@@ -178,7 +178,7 @@ RewriteEffect RewriteMachine::begin_round(Work work) {
   SKEIN_ASSERT(!is_changing_files());
   work_ = std::move(work);
   turns_.reset();
-  return ForkBase{++round_};
+  return StartBase{++round_};
 }
 
 RewritePlan RewriteMachine::on_base_ended(std::uint64_t round, const BaseOutcome& base, const Inputs& facts) {

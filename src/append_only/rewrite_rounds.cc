@@ -12,8 +12,8 @@ namespace skein::append_only {
 using namespace rewrite_effect;
 using namespace rewrite_step;
 
-RewritePlan RewriteMachine::ask_rewrite(bool later, bool child_writes_base, const Inputs& facts) {
-  if (child_writes_base || is_changing_files())
+RewritePlan RewriteMachine::ask_rewrite(bool later, bool is_writing_base, const Inputs& facts) {
+  if (is_writing_base || is_changing_files())
     return {.reply = RewriteReply{RewriteReply::Verdict::kUnderWay}};
   if (!later && !is_busy(facts) && !lacks_base()) return rewrite_when_idle(facts);
   is_scheduled_ = true;
@@ -61,27 +61,27 @@ RewritePlan RewriteMachine::start_rewrite(const Inputs& facts) {
   // writes. If a new base file fits on the disk, it replaces the old files. The old files stay in use if the
   // new base does not fit, or if the incremental file becomes writable first.
   const Recovery recovery{.from = facts.stream.end, .db = facts.stream.db, .is_snapshot = facts.base_is_rdb};
-  return {.effects = {KeepForeignFiles{}, begin_round(recovery)}, .then = RecoveryForked{}};
+  return {.effects = {KeepForeignFiles{}, begin_round(recovery)}, .then = RecoveryBaseStarted{}};
 }
 
-// Handles a failed fork. The Snapshots class has already logged the error.
-RewritePlan RewriteMachine::fail_fork(const Error& error) {
+// Handles a snapshot that could not start. The Snapshots class has already logged the error.
+RewritePlan RewriteMachine::fail_start(const Error& error) {
   work_ = Idle{};
   return {.reply = refusal(error)};
 }
 
-// Forks after the AOF buffer has been flushed, so that the existing files hold exactly the data that the
-// child writes.
+// Starts after the AOF buffer has been flushed, so that the existing files hold exactly the data that the
+// snapshot writes.
 RewritePlan RewriteMachine::advance(const WrittenOut&, const Results& found, const Inputs& facts) {
   if (!found.outcome)
     return {.effects = {cannot_write(found.outcome.error())}, .reply = refusal(found.outcome.error())};
   const WritingBase writing{.is_snapshot = facts.base_is_rdb,
                             .increments_before = manifest_->increments().size()};
-  return {.effects = {begin_round(writing)}, .then = Forked{}};
+  return {.effects = {begin_round(writing)}, .then = BaseStarted{}};
 }
 
-RewritePlan RewriteMachine::advance(const Forked&, const Results& found, const Inputs& facts) {
-  if (!found.outcome) return fail_fork(found.outcome.error());
+RewritePlan RewriteMachine::advance(const BaseStarted&, const Results& found, const Inputs& facts) {
+  if (!found.outcome) return fail_start(found.outcome.error());
   Manifest next = *manifest_;
   (void)next.add_incr_file();
   const WritingBase writing = std::get<WritingBase>(work_);
@@ -100,7 +100,7 @@ RewritePlan RewriteMachine::on_switched(const Result<void>& switched, const Inpu
     pace_.on_ended(false, facts.now);
     ++round_;
     const Plan left = switching.ended ? drop(*switching.ended) : Plan{};
-    return after(cannot_write(switched.error()), after(KillChild{}, left));
+    return after(cannot_write(switched.error()), after(CancelSnapshot{}, left));
   }
   manifest_ = written != nullptr ? *written : switching.next;
   if (switching.ended) return after(MeasureFiles{}, on_base(switching.base, *switching.ended, facts));
@@ -108,7 +108,7 @@ RewritePlan RewriteMachine::on_switched(const Result<void>& switched, const Inpu
   return {.effects = {MeasureFiles{}}};
 }
 
-// Installs the base file, once the child has exited and writes have switched to a new incremental file.
+// Installs the base file, once the snapshot has ended and writes have switched to a new incremental file.
 RewritePlan RewriteMachine::on_base(WritingBase writing, const BaseOutcome& base, const Inputs& facts) {
   pace_.on_ended(base.written.has_value(), facts.now);
   if (!base.written) return {};
@@ -117,8 +117,8 @@ RewritePlan RewriteMachine::on_base(WritingBase writing, const BaseOutcome& base
   return {.effects = {persist(std::move(next), base.path, false, facts)}};
 }
 
-RewritePlan RewriteMachine::advance(const RecoveryForked&, const Results& found, const Inputs&) {
-  return found.outcome ? Plan{} : fail_fork(found.outcome.error());
+RewritePlan RewriteMachine::advance(const RecoveryBaseStarted&, const Results& found, const Inputs&) {
+  return found.outcome ? Plan{} : fail_start(found.outcome.error());
 }
 
 RewritePlan RewriteMachine::on_recovery(WritingRecovery recovery, const BaseOutcome& base,
@@ -158,27 +158,27 @@ RewritePlan RewriteMachine::advance(const OneOffDirRead&, const Results& found, 
     return {.effects = {cannot_write(found.outcome.error()), UnlockDir{}},
             .reply = refusal(found.outcome.error())};
   }
-  if (found.manifest) return fork_one_off(*found.manifest, facts);
+  if (found.manifest) return start_one_off(*found.manifest, facts);
   return {.effects = {WriteManifest{Manifest(std::string(facts.file_name))}},
           .then = OneOffManifestWritten{}};
 }
 
 RewritePlan RewriteMachine::advance(const OneOffManifestWritten&, const Results& found, const Inputs& facts) {
   if (!found.outcome) return {.effects = {UnlockDir{}}, .reply = refusal(found.outcome.error())};
-  return fork_one_off(Manifest(std::string(facts.file_name)), facts);
+  return start_one_off(Manifest(std::string(facts.file_name)), facts);
 }
 
-RewritePlan RewriteMachine::fork_one_off(Manifest next, const Inputs& facts) {
+RewritePlan RewriteMachine::start_one_off(Manifest next, const Inputs& facts) {
   (void)next.replace_base(facts.base_is_rdb, 0);
-  return {.effects = {begin_round(WritingOneOff{std::move(next)})}, .then = OneOffForked{}};
+  return {.effects = {begin_round(WritingOneOff{std::move(next)})}, .then = OneOffBaseStarted{}};
 }
 
-RewritePlan RewriteMachine::advance(const OneOffForked&, const Results& found, const Inputs&) {
-  return found.outcome ? Plan{} : after(UnlockDir{}, fail_fork(found.outcome.error()));
+RewritePlan RewriteMachine::advance(const OneOffBaseStarted&, const Results& found, const Inputs&) {
+  return found.outcome ? Plan{} : after(UnlockDir{}, fail_start(found.outcome.error()));
 }
 
-// Handles the child's exit for a BGREWRITEAOF that started with the AOF disabled. If the AOF has been enabled
-// since, the directory stays locked and an initial rewrite follows.
+// Handles the snapshot's end for a BGREWRITEAOF that started with the AOF disabled. If the AOF has been
+// enabled since, the directory stays locked and an initial rewrite follows.
 RewritePlan RewriteMachine::on_one_off(Manifest next, const BaseOutcome& base, const Inputs& facts) {
   pace_.on_ended(base.written.has_value(), facts.now);
   if (base.written) return {.effects = {persist(std::move(next), base.path, false, facts)}};

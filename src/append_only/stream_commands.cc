@@ -64,10 +64,28 @@ OwnedEntry make_skeleton(const Stream& stream) {
   return OwnedEntry(Entry::create_object({}, Encoding::kStream, std::move(skeleton), std::nullopt));
 }
 
+void write_node(CommandSink& out, std::string_view key, const ValuePart& node) {
+  std::vector<std::string_view> command;
+  std::vector<packed::Element::Scratch> digits;
+  Stream::each_entry_in(node.first_id, node.bytes, [&](const Stream::Entry& entry) {
+    const StreamIdText id(entry.id());
+    command.clear();
+    for (const std::string_view argument : {std::string_view("XADD"), key, std::string_view(id)})
+      command.push_back(argument);
+    digits.resize(2 * entry.pairs());
+    auto scratch = digits.begin();
+    entry.each([&](const packed::Element& field, const packed::Element& value) {
+      command.push_back(field.bytes(*scratch++));
+      command.push_back(value.bytes(*scratch++));
+    });
+    out.write_command(command);
+  });
+}
+
 class StreamWriter {
  public:
   StreamWriter(const Entry& entry, RdbAudience audience, CommandSink& out)
-      : key_(entry.key()), stream_(stream_of(entry)), audience_(audience), out_(out) {}
+      : entry_(entry), key_(entry.key()), stream_(stream_of(entry)), audience_(audience), out_(out) {}
 
   void write_restore(const Entry& value) {
     out_.add({"RESTORE", key_, "0", ValueDumper(false, audience_).dump(value)});
@@ -103,22 +121,10 @@ class StreamWriter {
 
  private:
   void write_entries() {
-    std::vector<std::string_view> command;
-    std::vector<packed::Element::Scratch> digits;
-    stream_.walk({}, kLastStreamId, [&](const Stream::Entry& entry) {
-      const StreamIdText id(entry.id());
-      command.clear();
-      for (const std::string_view argument : {std::string_view("XADD"), key_, std::string_view(id)})
-        command.push_back(argument);
-      digits.resize(2 * entry.pairs());
-      auto scratch = digits.begin();
-      entry.each([&](const packed::Element& field, const packed::Element& value) {
-        command.push_back(field.bytes(*scratch++));
-        command.push_back(value.bytes(*scratch++));
-      });
-      out_.write_command(command);
-      return true;
-    });
+    write_parts(out_.deferral(), entry_, stream_.nodes(),
+                [&out = out_, key = std::string(key_)](const ValuePart& node) {
+                  write_node(out, key, node);
+                });
     out_.add({"XSETID", key_, StreamIdText(stream_.last_id()), "ENTRIESADDED",
               Digits(static_cast<std::int64_t>(stream_.entries_added())), "MAXDELETEDID",
               StreamIdText(stream_.max_deleted_id())});
@@ -155,6 +161,7 @@ class StreamWriter {
     out_.add({"XSETID", key_, "0-0"});
   }
 
+  const Entry& entry_;
   std::string_view key_;
   const Stream& stream_;
   RdbAudience audience_;

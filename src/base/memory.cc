@@ -8,9 +8,6 @@
 #include <string_view>
 #include <vector>
 
-#include <sys/mman.h>
-#include <unistd.h>
-
 #ifdef SKEIN_SANITIZED
 #include <malloc.h>
 #else
@@ -250,15 +247,6 @@ std::string allocator_report() {
 }
 
 #endif
-
-void discard_pages(const void* memory, std::size_t size) {
-  if (size < kMinDiscardedBytes) return;
-  const auto page = static_cast<std::size_t>(::getpagesize());
-  const std::size_t skipped = -reinterpret_cast<std::uintptr_t>(memory) % page;
-  if (size < skipped + page) return;
-  ::madvise(static_cast<char*>(const_cast<void*>(memory)) + skipped, (size - skipped) / page * page,
-            MADV_DONTNEED);
-}
 
 void give_back_unused_memory() { put_freed_in_order(); }
 

@@ -22,8 +22,7 @@ constexpr LaterDirective feature(std::string_view name, std::string_view seen_in
   return {.name = name, .seen_in = seen_in, .lacking = lacking, .usual = usual};
 }
 
-constexpr std::string_view kAlwaysForks =
-    "Skein forks for every background save, so leave memory for copy-on-write";
+constexpr std::string_view kNeverForks = "Skein never forks for a background save";
 constexpr std::string_view kNoCuckoo = "Skein has no cuckoo filters";
 constexpr std::string_view kNoTemplates = "Skein stores the field names in each hash";
 constexpr std::string_view kOwnBackups = "Skein makes backups with skein-server --backup";
@@ -99,10 +98,10 @@ constexpr LaterDirective kLater[] = {
     tuning("cluster-message-gossip-perc", "Valkey 9.1", "10"),
     tuning("io-threads-always-active", "Valkey 9.1", "no"),
     tuning("hash-seed", "Valkey 9.1", ""),
-    tuning("forkless-infrastructure-enabled", "Valkey 9.2", "no", kAlwaysForks),
-    tuning("forkless-policy", "Valkey 9.2", "require-fork", kAlwaysForks),
+    tuning("forkless-infrastructure-enabled", "Valkey 9.2", "no", kNeverForks),
+    tuning("forkless-policy", "Valkey 9.2", "require-fork", kNeverForks),
     // This was the name of forkless-policy before the final release.
-    tuning("bgsave-default-method", "Valkey 9.2", "fork", kAlwaysForks),
+    tuning("bgsave-default-method", "Valkey 9.2", "fork", kNeverForks),
     tuning("cluster-replica-priority", "Valkey 9.2", "0", "Skein ranks replicas by replication offset"),
     tuning("hotkeys-sampling-percentage", "Valkey 9.2", "1", kHotkeysOnRequest),
     tuning("hotkeys-top-k", "Valkey 9.2", "0", kHotkeysOnRequest),

@@ -179,13 +179,14 @@ inline constexpr std::array kProcessRows{
     boolean<&S::use_exit_on_panic>("use-exit-on-panic", "no")
         .trait(kHidden)
         .acts(SettingAction::kCrashReports),
-    /// Turns off transparent huge pages for the process, because they make copy-on-write expensive.
+    /// Turns off transparent huge pages for the process.
     boolean<&S::disable_thp>("disable-thp", "yes").at_start(),
     /// Applies `oom-score-adj-values`, either as absolute values or relative to the value at startup (`yes`,
     /// `relative`).
     with_field(choice<&S::oom_score_adj>("oom-score-adj", "no", kOomWords), kOomScoreAdjField)
         .acts(SettingAction::kOomScore),
-    /// The Linux OOM killer adjustments for a primary, a replica and a background child process.
+    /// The Linux OOM killer adjustments for a primary and a replica. The third value, for Redis's child
+    /// processes, has no effect.
     special("oom-score-adj-values", "0 200 800", kOomValuesField)
         .trait(kManyWords)
         .needs(3)
@@ -197,17 +198,17 @@ inline constexpr std::array kProcessRows{
         .trait(kAcceptsCurrentValue),
     /// The CPUs that background threads may run on.
     text<&S::bio_cpulist>("bio_cpulist", "").also("bio-cpulist").at_start().trait(kAcceptsCurrentValue),
-    /// The CPUs that the AOF rewrite process may run on.
+    /// The CPUs that the writer thread of an AOF rewrite may run on.
     text<&S::aof_rewrite_cpulist>("aof_rewrite_cpulist", "")
         .also("aof-rewrite-cpulist")
         .at_start()
         .trait(kAcceptsCurrentValue),
-    /// The CPUs that the background save process may run on.
+    /// The CPUs that the writer thread of other snapshots may run on.
     text<&S::bgsave_cpulist>("bgsave_cpulist", "")
         .also("bgsave-cpulist")
         .at_start()
         .trait(kAcceptsCurrentValue),
-    /// The startup warnings to suppress: any of `slow-clocksource`, `overcommit` and `THP`.
+    /// The startup warnings to suppress: `slow-clocksource`. Other names are ignored.
     text<&S::ignore_warnings>("ignore-warnings", "").trait(kEmptyIsValue),
     /// Logs a stack trace when the event loop stalls for this many milliseconds; 0 disables it.
     integer<&S::watchdog_period>("watchdog-period", "0", 0, kIntMax)

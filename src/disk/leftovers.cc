@@ -65,7 +65,8 @@ bool is_ours(const struct stat& facts) {
 
 // Nothing but what a server calls a file while it writes it. `temp-<number>.rdb` may be anybody's.
 bool is_beyond_doubt(std::string_view name) {
-  if (name.starts_with("temp-sync-") || name.starts_with("temp-spill-")) return true;
+  if (name.starts_with("temp-snapshot-") || name.starts_with("temp-sync-") || name.starts_with("temp-spill-"))
+    return true;
   return name.find('.') >= std::string_view("temp-").size() + kTimeDigits;
 }
 
@@ -89,12 +90,12 @@ bool is_half_a_snapshot(int descriptor, off_t size) {
 // How long it was. What it is, is asked of the opened file, and that it still has the name right before it
 // goes. A shared lock shows that no writer has it; on NFS an exclusive one needs a descriptor that may write.
 std::optional<std::uint64_t> remove_one(int folder, const char* name, bool whole_ones_too) {
-  struct stat by_name {};
+  struct stat by_name{};
   if (::fstatat(folder, name, &by_name, AT_SYMLINK_NOFOLLOW) != 0 || !is_ours(by_name)) return std::nullopt;
   const int descriptor = ::openat(folder, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
   if (descriptor < 0) return std::nullopt;
-  struct stat opened {};
-  struct stat again {};
+  struct stat opened{};
+  struct stat again{};
   const bool removed = ::fstat(descriptor, &opened) == 0 && is_ours(opened) &&
                        (whole_ones_too || is_half_a_snapshot(descriptor, opened.st_size)) &&
                        ::flock(descriptor, LOCK_SH | LOCK_NB) == 0 &&
@@ -139,7 +140,11 @@ std::optional<pid_t> writer_of_unfinished(std::string_view name) {
   }
   if (!name.ends_with(".rdb")) return std::nullopt;
   name.remove_suffix(4);
-  if (take_prefix(name, "sync-")) return process_of(name);
+  if (take_prefix(name, "sync-") || take_prefix(name, "snapshot-")) {
+    const auto dash = name.find('-');
+    if (dash != std::string_view::npos && !is_number(name.substr(dash + 1))) return std::nullopt;
+    return process_of(name.substr(0, dash));
+  }
   if (const auto dot = name.find('.'); dot != std::string_view::npos) {
     if (!is_number(name.substr(0, dot))) return std::nullopt;
     name.remove_prefix(dot + 1);

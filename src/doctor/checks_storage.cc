@@ -55,6 +55,35 @@ std::optional<Problem> last_snapshot_failed(const NodeCondition& node) {
                  free_space_advice(node) + " or fix the error in the log, then run BGSAVE"};
 }
 
+std::optional<Problem> snapshot_lacks_memory(const NodeCondition& node) {
+  const std::string advice = "raise the container's memory limit, or set maxmemory to 70 % of it";
+  switch (node.snapshot_shortage) {
+    case SnapshotShortage::kNone: break;
+    case SnapshotShortage::kCancelled:
+      return Problem{
+          "a snapshot was cancelled, because its queue would have exceeded the container's memory limit",
+          "the retry slows down writes if necessary. To avoid that, " + advice};
+    case SnapshotShortage::kSlowsWrites:
+      return Problem{
+          "writes are slowed down to the pace of a snapshot's disk or peer, because the container has no room for a longer queue",
+          "writes speed up when the snapshot ends. To avoid this, " + advice};
+    case SnapshotShortage::kStalled:
+      return Problem{
+          "a snapshot was cancelled, because its disk or peer stalled and the container has no room for a longer queue",
+          "check the disk and the replica or migration target, and " + advice};
+  }
+  return std::nullopt;
+}
+
+std::optional<Problem> snapshot_used_memory(const NodeCondition& node) {
+  if (!node.large_snapshot) return std::nullopt;
+  return Problem{
+      fmt::format("the last snapshot needed {} MiB in addition to the {} MiB in use, because keys changed "
+                  "faster than it could write their old values",
+                  node.large_snapshot->peak_bytes >> 20, node.large_snapshot->used_bytes >> 20),
+      "keep that much RAM free, or use a faster disk or network"};
+}
+
 std::optional<Problem> restore_is_unfinished(const NodeCondition& node) {
   if (node.restore_marker.empty()) return std::nullopt;
   if (node.restore_marker.find("copy") != std::string::npos)
@@ -219,11 +248,13 @@ constexpr Check kStorageChecks[] = {
     {FindingId::kMemoryFull, memory_is_full},
     {FindingId::kClusterStateUnsaved, cluster_state_unsaved},
     {FindingId::kRestoreUnfinished, restore_is_unfinished},
+    {FindingId::kSnapshotLacksMemory, snapshot_lacks_memory},
     {FindingId::kLastSnapshotFailed, last_snapshot_failed},
     {FindingId::kKeptCopyUnwritten, kept_copy_is_unwritten},
     {FindingId::kNewerDataDiscarded, newer_data_was_discarded},
     {FindingId::kRestoreOverridden, restored_file_is_not_served},
     {FindingId::kTailDiscarded, tail_was_discarded},
+    {FindingId::kSnapshotUsedMemory, snapshot_used_memory},
     {FindingId::kMemoryFragmented, memory_is_fragmented},
     {FindingId::kKeptCopies, copies_are_kept},
     {FindingId::kNoAof, synchronous_without_aof},

@@ -119,9 +119,13 @@ void Database::alter(const KeyRef& key, KeyEvent event, FunctionRef<Alteration(E
   if (done.is_empty) guard.mark_emptied();
 }
 
+[[gnu::cold]] void Database::report_missed_change(const KeyRef& key) const {
+  if (context_.observer != nullptr) context_.observer->on_missed_change(key.bytes);
+}
+
 void Database::put(const KeyRef& key, Table::Place at, Entry* entry) {
   const auto before = table(key).marked();
-  tables_.replace(key.slot.value, key.hash, at, entry);
+  if (tables_.replace(key.slot.value, key.hash, at, entry)) report_missed_change(key);
   sweep_.note(entry->expiry());
   const auto change = static_cast<int>(table(key).marked() - before);
   if (change != 0) counts_.add(key.slot, 0, change);
@@ -130,7 +134,7 @@ void Database::put(const KeyRef& key, Table::Place at, Entry* entry) {
 void Database::remove(const KeyRef& key, Entry* entry) {
   announce_change(key);
   const bool expiring = entry->has_expiry();
-  tables_.erase(key.slot.value, key.hash, entry);
+  if (tables_.erase(key.slot.value, key.hash, entry)) report_missed_change(key);
   counts_.add(key.slot, -1, expiring ? -1 : 0);
   unlist(*entry);
   discard(*entry);
@@ -146,9 +150,7 @@ bool Database::frees_in_background(std::size_t allocations, std::size_t bytes) c
 void Database::discard_object(std::unique_ptr<ValueObject> object) {
   if (object == nullptr) return;
   const std::size_t bytes = object->memory();
-  if (!frees_in_background(object->allocations(), bytes)) return;
-  context_.owed.discarded_bytes += bytes;
-  context_.owed.discarded.push_back(std::move(object));
+  if (frees_in_background(object->allocations(), bytes)) context_.owed.discard(std::move(object), bytes);
 }
 
 // Takes a key's entry out of the table without freeing it.
@@ -157,7 +159,7 @@ Entry* Database::take(const KeyRef& key) {
   const auto at = place(key);
   SKEIN_ASSERT(static_cast<bool>(at));
   Entry* entry = at.get();
-  tables_.erase(key.slot.value, key.hash, entry);
+  if (tables_.erase(key.slot.value, key.hash, entry)) report_missed_change(key);
   counts_.add(key.slot, -1, entry->has_expiry() ? -1 : 0);
   unlist(*entry);
   return entry;
@@ -398,16 +400,15 @@ std::size_t Database::erase_slot(Slot slot) {
     // The key was not deleted by a client: it is on another node.
     touched(key, KeyEvent::kRecounted);
     unlist(entry);
+    // The entries may be freed on another thread, which must not touch a snapshot.
+    if (entry.is_frozen()) entry.give_up_frozen_value();
     if (const ValueObject* object = entry.object()) allocations += object->allocations();
     bytes += entry.memory();
     entries->emplace_back(&entry);
   });
   counts_.add(slot, -static_cast<int>(count), -static_cast<int>(tables_[slot.value].marked()));
-  tables_.clear(slot.value);
-  if (frees_in_background(allocations, bytes)) {
-    context_.owed.discarded_bytes += bytes;
-    context_.owed.discarded.push_back(std::move(entries));
-  }
+  if (tables_.clear(slot.value)) report_missed_change(ref(entries->front()->key()));
+  if (frees_in_background(allocations, bytes)) context_.owed.discard(std::move(entries), bytes);
   return count;
 }
 
@@ -452,6 +453,7 @@ std::uint64_t Database::defragment_step(std::uint64_t cursor, Relocator& relocat
   const std::uint32_t bucket =
       tables_.defragment_step(slot, static_cast<std::uint32_t>(cursor), relocator, [&](Entry* entry) {
         if (!context_.flying.empty() && context_.flying.has(ref(entry->key()))) return entry;
+        if (entry->is_frozen()) return entry;
         const std::uint64_t hits = relocator.hits;
         Entry* const moved = Entry::defragment(entry, relocator);
         if (moved->has_expiring_fields())
@@ -465,7 +467,7 @@ std::uint64_t Database::defragment_step(std::uint64_t cursor, Relocator& relocat
 
 ValueObject* Database::object_to_defragment(const KeyRef& where, const Entry* entry) {
   const auto at = table(where).find(where.hash, [entry](const Entry& e) { return &e == entry; });
-  return at ? at.get()->object() : nullptr;
+  return at && !at.get()->is_frozen() ? at.get()->object() : nullptr;
 }
 
 std::size_t Database::bucket_count() const {

@@ -7,6 +7,7 @@
 #include <skein/base/assert.h>
 #include <skein/base/memory.h>
 #include <skein/base/text.h>
+#include <skein/keyspace/values/frozen_bytes.h>
 
 namespace skein {
 
@@ -49,6 +50,68 @@ class DeletedBytes final : public ValueObject {
 };
 
 }  // namespace
+
+// A string is not an object, so its entry points here in place of its capacity.
+class Entry::FrozenString final : public FrozenBytes {
+ public:
+  FrozenString(Entry& owner, const std::string_view& bytes, std::size_t& total)
+      : FrozenBytes(nullptr, {&bytes, 1}, total), entry(&owner) {
+    auto external = load<External>(owner.value_area());
+    capacity = external.capacity;
+    external.frozen = this;
+    store(owner.value_area(), external);
+    owner.flags_ |= kFrozenFlag;
+  }
+
+  void disconnect() override {
+    if (entry == nullptr) return;
+    auto external = load<External>(entry->value_area());
+    external.capacity = capacity;
+    store(entry->value_area(), external);
+    entry->flags_ = static_cast<std::uint8_t>(entry->flags_ & ~kFrozenFlag);
+    entry = nullptr;
+  }
+
+  Entry* entry;  // Null once the entry has another value.
+  std::size_t capacity = 0;
+};
+
+std::unique_ptr<FrozenValue> Entry::freeze(std::size_t& memory) {
+  SKEIN_ASSERT(storage() >= Storage::kExternal && !is_frozen());
+  if (ValueObject* const value = object()) return value->freeze(memory);
+  Scratch unused;
+  return std::make_unique<FrozenString>(*this, bytes(unused), memory);
+}
+
+void Entry::adopt_frozen_string() {
+  flags_ |= kFrozenFlag;
+  frozen_string().entry = this;
+}
+
+[[gnu::cold]] void Entry::give_up_frozen_value() {
+  FrozenValue& reader = has_frozen_string() ? frozen_string() : *object()->frozen();
+  if (has_frozen_string()) frozen_string().disconnect();
+  reader.inherit(detach_value());
+}
+
+// The reader keeps the old bytes if they have to move.
+[[gnu::cold]] void Entry::grow_frozen_string(std::size_t size) {
+  auto external = load<External>(value_area());
+  SKEIN_ASSERT(size >= external.size);
+  if (std::size_t& capacity = external.frozen->capacity; size > capacity) {
+    const std::size_t room = room_for(size);
+    if (grow_in_place(external.data, capacity, room)) {
+      capacity = room;
+    } else {
+      external.data = static_cast<char*>(std::memcpy(allocate(room), external.data, external.size));
+      external.capacity = room;
+      give_up_frozen_value();
+      free_value();
+    }
+  }
+  external.size = size;
+  store(value_area(), external);
+}
 
 std::size_t Entry::Shape::value_bytes() const {
   switch (storage) {
@@ -109,6 +172,8 @@ Entry* Entry::reshape(Entry* entry, const Shape& to) {
 }
 
 void Entry::free_value() {
+  if (is_frozen()) [[unlikely]]
+    give_up_frozen_value();
   if (storage() == Storage::kExternal) {
     const auto external = load<External>(value_area());
     release(external.data, external.capacity);
@@ -144,10 +209,10 @@ Entry* Entry::create_object(std::string_view key, Encoding encoding, std::unique
 Entry::External Entry::external_of(std::string_view bytes, OwnedBytes&& own) {
   if (own) {
     const std::size_t capacity = own.capacity();
-    return {own.let_go(), bytes.size(), capacity};
+    return {own.let_go(), bytes.size(), {capacity}};
   }
   const std::size_t room = allocation_size(bytes.size());
-  const External external{static_cast<char*>(allocate(room)), bytes.size(), room};
+  const External external{static_cast<char*>(allocate(room)), bytes.size(), {room}};
   put(external.data, bytes);
   return external;
 }
@@ -179,16 +244,13 @@ void Entry::destroy(Entry* entry) {
   release(entry, entry->allocated());
 }
 
-void Entry::discard_value_pages() const {
-  if (storage() == Storage::kExternal) {
-    const auto external = load<External>(value_area());
-    discard_pages(external.data, external.capacity);
-  } else if (const ValueObject* const value = object()) {
-    value->discard_large_parts();
-  }
+std::unique_ptr<ValueObject> Entry::take_object() {
+  if (!is_frozen()) return detach_value();
+  give_up_frozen_value();
+  return nullptr;
 }
 
-std::unique_ptr<ValueObject> Entry::take_object() {
+std::unique_ptr<ValueObject> Entry::detach_value() {
   if (storage() == Storage::kExternal) {
     const auto external = load<External>(value_area());
     store(value_area(), external_of({}, {}));
@@ -231,11 +293,12 @@ Entry* Entry::with_key(Entry* entry, std::string_view key) {
   if (moves_out) {
     const std::size_t size = entry->embedded_size_;
     const std::size_t room = allocation_size(size);
-    const External external{static_cast<char*>(allocate(room)), size, room};
+    const External external{static_cast<char*>(allocate(room)), size, {room}};
     std::memcpy(external.data, entry->value_area(), size);
     store(fresh->value_area(), external);
   } else {
     std::memcpy(fresh->value_area(), entry->value_area(), to.value_bytes());
+    if (entry->has_frozen_string()) fresh->adopt_frozen_string();
   }
   release(entry, entry->allocated());
   return fresh;
@@ -247,6 +310,8 @@ Entry* Entry::assign(Entry* entry, Encoding encoding, std::string_view bytes, bo
   const bool was_external = to.storage == Storage::kExternal;
   External external{};
   if (was_external) {
+    if (entry->has_frozen_string()) [[unlikely]]
+      entry->give_up_frozen_value();
     external = load<External>(entry->value_area());
   } else if (to.storage == Storage::kObject) [[unlikely]] {
     entry->free_value();
@@ -312,16 +377,18 @@ Entry* Entry::set_expiry(Entry* entry, std::optional<UnixMillis> expiry) {
     const std::size_t size = to.value_bytes();
     std::memcpy(value.data(), entry->value_area(), size);
     to.expiry = expiry.has_value();
+    const bool is_frozen_string = entry->has_frozen_string();
     entry = reshape(entry, to);
     std::memcpy(entry->value_area(), value.data(), size);
+    if (is_frozen_string) entry->adopt_frozen_string();
   }
   if (expiry) store(entry->body(), expiry->value);
   return entry;
 }
 
 Entry::External Entry::resized(const External& external, std::size_t size, std::size_t room) {
-  if (grow_in_place(external.data, external.capacity, room)) return {external.data, size, room};
-  const External fresh{static_cast<char*>(allocate(room)), size, room};
+  if (grow_in_place(external.data, external.capacity, room)) return {external.data, size, {room}};
+  const External fresh{static_cast<char*>(allocate(room)), size, {room}};
   std::memcpy(fresh.data, external.data, std::min(external.size, size));
   release(external.data, external.capacity);
   return fresh;
@@ -338,7 +405,9 @@ Entry* Entry::resize(Entry* entry, Encoding encoding, std::size_t size, Room roo
   const Storage from = entry->storage();
   Shape to = entry->shape();
   to.place_bytes(size);
-  if (from == Storage::kExternal && to.storage == from) {
+  if (entry->has_frozen_string()) [[unlikely]] {
+    entry->grow_frozen_string(size);
+  } else if (from == Storage::kExternal && to.storage == from) {
     auto external = load<External>(entry->value_area());
     const bool is_loose = room == Room::kTight && fits_smaller_allocation(size, external.capacity);
     if (size > external.capacity || is_loose) external = resized(external, size, wanted_room());
@@ -352,13 +421,13 @@ Entry* Entry::resize(Entry* entry, Encoding encoding, std::size_t size, Room roo
     fresh->resemble(*entry);
     if (to.storage == Storage::kExternal) {
       const std::size_t capacity = wanted_room();
-      store(fresh->value_area(), External{static_cast<char*>(allocate(capacity)), size, capacity});
+      store(fresh->value_area(), External{static_cast<char*>(allocate(capacity)), size, {capacity}});
     }
     put(fresh->mutable_bytes(), before.substr(0, kept));
     destroy(std::exchange(entry, fresh));
   }
   if (const std::size_t end = std::min(size, written_from); end > kept)
-    std::memset(entry->mutable_bytes() + kept, 0, end - kept);
+    std::memset(entry->mutable_bytes(kept, end - kept) + kept, 0, end - kept);
   entry->set_kind(encoding);
   return entry;
 }
@@ -390,12 +459,15 @@ std::size_t Entry::size() const {
   return bytes(scratch).size();
 }
 
-char* Entry::mutable_bytes() {
+char* Entry::mutable_bytes(std::size_t offset, std::size_t size) {
+  if (has_frozen_string()) [[unlikely]]
+    frozen_string().before_write(0, offset, size);
   return storage() == Storage::kExternal ? load<External>(value_area()).data : value_area();
 }
 
 std::size_t Entry::memory() const {
   if (const ValueObject* value = object()) return allocated() + value->memory();
+  if (has_frozen_string()) return allocated() + frozen_string().capacity;
   return allocated() + (storage() == Storage::kExternal ? load<External>(value_area()).capacity : 0);
 }
 

@@ -40,9 +40,10 @@ std::vector<DetachedTables> Keyspace::flush(int db) {
   std::vector<DetachedTables> detached;
   for (auto& database : databases_) {
     if ((db >= 0 && database->index() != db) || database->size() == 0) continue;
-    if (context_.observer != nullptr) context_.observer->before_database_changes(database->index());
     context_.unsaved.count_ += database->size();
-    detached.push_back(database->detach_all());
+    DetachedTables tables = database->detach_all();
+    if (context_.observer == nullptr || !context_.observer->take_flushed(tables))
+      detached.push_back(std::move(tables));
   }
   return detached;
 }
@@ -53,9 +54,6 @@ void Keyspace::swap(int a, int b) {
   context_.flying.before_flush(a);
   context_.flying.before_flush(b);
   context_.events.tell_swapped();
-  if (context_.observer != nullptr) {
-    for (const int index : {a, b}) context_.observer->before_database_changes(index);
-  }
   db(a).swap_content(db(b));
 }
 

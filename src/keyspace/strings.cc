@@ -43,7 +43,7 @@ void write_into_string(Database& db, const KeyRef& key, std::size_t offset, std:
     if (entry == nullptr) entry = Entry::create(key.bytes, Encoding::kRaw, {}, std::nullopt);
     const std::size_t size = std::max(entry->size(), offset + bytes.size());
     entry = Entry::resize(entry, Encoding::kRaw, size, Entry::Room::kAhead, offset);
-    bytes.copy(entry->mutable_bytes() + offset, bytes.size());
+    bytes.copy(entry->mutable_bytes(offset, bytes.size()) + offset, bytes.size());
     return entry;
   });
 }

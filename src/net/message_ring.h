@@ -66,7 +66,7 @@ class MessageRing {
   };
 
   // `capacity` must be a power of two. The buffer is allocated with mmap, so that it does not count towards
-  // maxmemory. Forked children do not inherit the buffer, which avoids copy-on-write.
+  // maxmemory.
   MessageRing(std::size_t capacity, Doorbell& producer, Doorbell& consumer)
       : memory_(static_cast<char*>(
             ::mmap(nullptr, capacity, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0))),
@@ -74,7 +74,6 @@ class MessageRing {
         producer_(producer),
         consumer_(consumer) {
     SKEIN_ASSERT(memory_ != MAP_FAILED && std::has_single_bit(capacity));
-    ::madvise(memory_, capacity, MADV_DONTFORK);
   }
   MessageRing(const MessageRing&) = delete;
   MessageRing& operator=(const MessageRing&) = delete;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <cstring>
+#include <utility>
 
 #include <skein/base/checksums.h>
 #include <skein/base/text.h>
@@ -128,7 +129,16 @@ void Encoder::string(std::string_view bytes) {
   // GCC 16 copies a const optional through memory, which stalls the CPU and makes this function three times
   // slower.
   if (auto number = as_number(bytes); number && as_small_integer(*number)) return;
-  if (options_.compress && bytes.size() >= kShortestCompressed && as_compressed(bytes)) return;
+  if (options_.compress && bytes.size() >= kShortestCompressed) {
+    if (options_.makes_chunks) {
+      const std::size_t at = used_;
+      length(bytes.size());
+      raw(bytes);
+      chunk_.compressible.push_back({.at = at, .size = bytes.size(), .end = used_});
+      return;
+    }
+    if (as_compressed(bytes)) return;
+  }
   if (bytes.size() < 64) [[likely]] {
     make_room(1 + bytes.size());
     buffer_[used_] = static_cast<char>(bytes.size());
@@ -138,6 +148,88 @@ void Encoder::string(std::string_view bytes) {
   }
   length(bytes.size());
   raw(bytes);
+}
+
+void Encoder::array(std::string_view bytes) {
+  if (deferral_ == nullptr) return string(bytes);
+  deferral_->defer(bytes.size(), [this, total = bytes.size()](const ValuePart& part) {
+    if (part.count == total) return string(part.bytes);
+    raw(part.bytes);
+    chunk_.long_string = total;
+  });
+}
+
+SnapshotChunk Encoder::take_chunk() {
+  SnapshotChunk chunk{.bytes = std::string(view()),
+                      .compressible = chunk_.compressible,
+                      .long_string = std::exchange(chunk_.long_string, 0)};
+  chunk_.compressible.clear();
+  used_ = 0;
+  constexpr std::size_t kMaxKeptBuffer = 1024UL * 1024;
+  if (capacity_ > kMaxKeptBuffer) buffer_ = std::make_unique_for_overwrite<char[]>(capacity_ = kPiece);
+  return chunk;
+}
+
+void Encoder::write_chunk(const SnapshotChunk& chunk, bool may_compress) {
+  const std::string_view bytes = chunk.bytes;
+  if (chunk.long_string != 0) return write_long_string(bytes, chunk.long_string, may_compress);
+  std::size_t written = 0;
+  if (may_compress) {
+    for (const auto& [at, size, end] : chunk.compressible) {
+      raw(bytes.substr(written, at - written));
+      written = as_compressed(bytes.substr(end - size, size)) ? end : at;
+    }
+  }
+  raw(bytes.substr(written));
+}
+
+void Encoder::write_long_string(std::string_view piece, std::size_t total, bool may_compress) {
+  // Compression is given up if its blocks need more memory than this, or have saved little after kSample.
+  constexpr std::size_t kMaxBlockBytes = 32UL << 20;
+  constexpr std::size_t kSample = 4UL << 20;
+  LongString& string = long_string_;
+  if (string.left == 0) {
+    string = {.left = total,
+              .is_compressed =
+                  options_.compress && may_compress && total <= UINT32_MAX && gain_.is_worth_trying(total)};
+    if (!string.is_compressed) length(total);
+  }
+  string.left -= piece.size();
+  if (!string.is_compressed) return raw(piece);
+  // LZF expands incompressible data by less than 4 %.
+  std::string block(piece.size() + piece.size() / 16 + kTail, '\0');
+  block.resize(lzf_compress(piece.data(), static_cast<unsigned>(piece.size()), block.data(),
+                            static_cast<unsigned>(block.size())));
+  if (block.empty()) {
+    write_blocks_uncompressed(total);
+    return raw(piece);
+  }
+  block.shrink_to_fit();
+  string.block_bytes += block.size();
+  string.blocks.emplace_back(std::move(block), piece.size());
+  const std::size_t seen = total - string.left;
+  if (string.left > 0 && seen < kSample) return;
+  if (string.block_bytes > std::min(seen - seen / 16, kMaxBlockBytes))
+    return write_blocks_uncompressed(total);
+  if (string.left > 0) return;
+  gain_.note(total, total - string.block_bytes);
+  byte((kSpecial << 6) | kLzf);
+  length(string.block_bytes);
+  length(total);
+  for (const auto& [packed, size] : std::exchange(string.blocks, {})) raw(packed);
+}
+
+void Encoder::write_blocks_uncompressed(std::size_t total) {
+  long_string_.is_compressed = false;
+  gain_.note(total, 0);
+  length(total);
+  std::string piece;
+  for (const auto& [packed, size] : std::exchange(long_string_.blocks, {})) {
+    piece.resize(size);
+    lzf_decompress(packed.data(), static_cast<unsigned>(packed.size()), piece.data(),
+                   static_cast<unsigned>(size));
+    raw(piece);
+  }
 }
 
 void Encoder::integer(std::int64_t value) {

@@ -1,6 +1,8 @@
 #include <skein/persist/rdb_writer.h>
 
 #include <algorithm>
+#include <optional>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -18,8 +20,6 @@ namespace {
 
 using rdb::Encoder;
 namespace opcode = rdb::opcode;
-
-constexpr std::uint64_t kProgressKeys = 1024;
 
 void write_aux(Encoder& out, std::string_view name, std::string_view value) {
   out.byte(opcode::kAux);
@@ -66,68 +66,117 @@ void write_functions(Encoder& out, const RdbFacts& facts) {
   }
 }
 
-class KeyWriter {
- public:
-  KeyWriter(Encoder& out, rdb::Form form, const RdbWriteOptions& options)
-      : out_(out), form_(form), options_(options) {}
+rdb::Form form_for(const Keyspace& keyspace, const RdbFacts& facts, const RdbWriteOptions& options) {
+  return rdb::choose_form(options.audience,
+                          {.field_expiries = options.with_keys && keyspace.expiring_hashes() != 0,
+                           .functions = options.with_functions && !facts.functions.empty()});
+}
 
-  void write(const Database& db) {
-    out_.byte(opcode::kSelectDb);
-    out_.length(static_cast<std::uint64_t>(db.index()));
-    if (!options_.slots.empty()) return write_slots(db);
-    out_.byte(opcode::kResizeDb);
-    out_.length(db.size());
-    out_.length(db.expiring());
-    db.walk([&](const Entry& entry) {
-      if (!out_.failed()) write(db, entry);
-    });
+void write_record(Encoder& out, rdb::Form form, RdbWriteOptions::Use use, const KeyspaceContext& context,
+                  const Entry& entry) {
+  if (entry.has_expiry()) {
+    out.byte(opcode::kExpiryMillis);
+    out.little_endian(entry.expiry().value);
+  }
+  if (use == RdbWriteOptions::Use::kIdle) {
+    const seconds idle = context.rules.access.idle_time(entry.access_clock(), context.now);
+    out.byte(opcode::kIdle);
+    out.length(static_cast<std::uint64_t>(std::max<std::int64_t>(idle.count(), 0)));
+  } else if (use == RdbWriteOptions::Use::kFrequency) {
+    out.byte(opcode::kFrequency);
+    out.byte(static_cast<std::uint8_t>(context.rules.access.frequency(entry.access_clock(), context.now)));
+  }
+  out.byte(rdb::type_in(form, entry));
+  out.string(entry.key());
+  rdb::encode_in(form, out, entry);
+}
+
+class RecordEncoder final : public KeyEncoder {
+ public:
+  RecordEncoder(const KeyspaceContext& context, rdb::Form form, const RdbWriteOptions& options)
+      : out_(nullptr,
+             {.compress = options.compress, .backlen = options.audience.backlen, .makes_chunks = true}),
+        context_(context),
+        form_(form),
+        use_(options.use) {}
+
+  void encode(const Entry& entry, PartDeferral* deferral) override {
+    out_.set_deferral(deferral);
+    write_record(out_, form_, use_, context_, entry);
+  }
+  [[nodiscard]] std::size_t size() const override { return out_.view().size(); }
+  [[nodiscard]] SnapshotChunk take() override { return out_.take_chunk(); }
+
+ private:
+  Encoder out_;
+  const KeyspaceContext& context_;
+  rdb::Form form_;
+  RdbWriteOptions::Use use_;
+};
+
+// Writes everything in an RDB file except the records of keys.
+class RdbFileWriter final : public ChunkWriter {
+ public:
+  RdbFileWriter(const Keyspace& keyspace, const RdbFacts& facts, const RdbWriteOptions& options)
+      : facts_(facts),
+        form_(form_for(keyspace, facts, options)),
+        encoding_{.compress = options.compress,
+                  .checksum = options.checksum,
+                  .backlen = options.audience.backlen},
+        sizes_(static_cast<std::size_t>(keyspace.count())) {
+    if (!options.with_functions) facts_.functions.clear();
+    if (!options.with_keys || !options.slots.empty()) {
+      facts_.saved_slots.clear();
+      return;
+    }
+    for (int db = 0; db < keyspace.count(); ++db)
+      sizes_[static_cast<std::size_t>(db)] = {keyspace.db(db).size(), keyspace.db(db).expiring()};
   }
 
-  void report() const {
-    if (options_.progress) options_.progress(written_);
+  void begin(ByteSink& sink) override {
+    out_ = std::make_unique<Encoder>(&sink, encoding_);
+    const std::string_view magic = form_ == rdb::Form::kValkey9 ? rdb::kValkeyMagic : rdb::kMagic;
+    out_->raw(fmt::format("{}{:0{}}", magic, static_cast<int>(form_), rdb::kHeaderSize - magic.size()));
+    write_facts(*out_, facts_);
+    if (!facts_.saved_slots.empty()) write_aux(*out_, "skein-slots", facts_.saved_slots);
+    write_functions(*out_, facts_);
+  }
+
+  // Returns the encoder for the next records, which belong to this database. A background snapshot can
+  // select a database several times.
+  Encoder& select(int db) {
+    if (std::exchange(selected_, db) == db) return *out_;
+    out_->byte(opcode::kSelectDb);
+    out_->length(static_cast<std::uint64_t>(db));
+    if (const auto size = std::exchange(sizes_[static_cast<std::size_t>(db)], {}); size.keys > 0) {
+      out_->byte(opcode::kResizeDb);
+      out_->length(size.keys);
+      out_->length(size.expiring);
+    }
+    return *out_;
+  }
+
+  Result<void> write(const SnapshotChunk& chunk, bool may_compress) override {
+    select(chunk.db).write_chunk(chunk, may_compress);
+    return out_->status();
+  }
+
+  Result<void> finish() override {
+    out_->byte(opcode::kEof);
+    // The sum covers what comes before it, so that has to be through.
+    if (auto flushed = out_->flush(); !flushed) return flushed;
+    out_->little_endian(encoding_.checksum ? out_->checksum() : std::uint64_t{0});
+    return out_->flush();
   }
 
  private:
-  void write_slots(const Database& db) {
-    for (const Slot slot : options_.slots) {
-      db.walk_slot(slot, [&](const Entry& entry) {
-        if (!out_.failed()) write(db, entry);
-      });
-    }
-  }
-
-  void write(const Database& db, const Entry& entry) {
-    if (entry.has_expiry()) {
-      out_.byte(opcode::kExpiryMillis);
-      out_.little_endian(entry.expiry().value);
-    }
-    if (options_.use == RdbWriteOptions::Use::kIdle) {
-      out_.byte(opcode::kIdle);
-      out_.length(static_cast<std::uint64_t>(std::max<std::int64_t>(db.idle_time(entry).count(), 0)));
-    } else if (options_.use == RdbWriteOptions::Use::kFrequency) {
-      out_.byte(opcode::kFrequency);
-      out_.byte(static_cast<std::uint8_t>(db.frequency(entry)));
-    }
-    out_.byte(rdb::type_in(form_, entry));
-    out_.string(entry.key());
-    rdb::encode_in(form_, out_, entry);
-    if (options_.discards_values) entry.discard_value_pages();
-    if (++written_ % kProgressKeys == 0) report();
-  }
-
-  Encoder& out_;
+  RdbFacts facts_;
   rdb::Form form_;
-  const RdbWriteOptions& options_;
-  std::uint64_t written_ = 0;
+  Encoder::Options encoding_;
+  std::vector<Database::Counts> sizes_;  // The sizes that have not been written yet.
+  int selected_ = -1;
+  std::unique_ptr<Encoder> out_;
 };
-
-void write_databases(Encoder& out, rdb::Form form, const Keyspace& keyspace, const RdbWriteOptions& options) {
-  KeyWriter writer(out, form, options);
-  for (int i = 0; i < keyspace.count() && !out.failed(); ++i) {
-    if (keyspace.db(i).size() > 0) writer.write(keyspace.db(i));
-  }
-  writer.report();
-}
 
 }  // namespace
 
@@ -138,25 +187,29 @@ int rdb_version_for(const Keyspace& keyspace, RdbAudience audience) {
 
 Result<void> write_rdb(const Keyspace& keyspace, const RdbFacts& facts, const RdbWriteOptions& options,
                        ByteSink& sink) {
-  Encoder out(&sink, {.compress = options.compress,
-                      .checksum = options.checksum,
-                      .backlen = options.audience.backlen});
-  const rdb::Form form =
-      rdb::choose_form(options.audience,
-                       {.field_expiries = options.with_keys && keyspace.expiring_hashes() != 0,
-                        .functions = options.with_functions && !facts.functions.empty()});
-  const std::string_view magic = form == rdb::Form::kValkey9 ? rdb::kValkeyMagic : rdb::kMagic;
-  out.raw(fmt::format("{}{:0{}}", magic, static_cast<int>(form), rdb::kHeaderSize - magic.size()));
-  write_facts(out, facts);
-  if (options.with_keys && options.slots.empty() && !facts.saved_slots.empty())
-    write_aux(out, "skein-slots", facts.saved_slots);
-  if (options.with_functions) write_functions(out, facts);
-  if (options.with_keys) write_databases(out, form, keyspace, options);
-  out.byte(opcode::kEof);
-  // The sum covers what comes before it, so that has to be through.
-  if (auto flushed = out.flush(); !flushed) return flushed;
-  out.little_endian(options.checksum ? out.checksum() : std::uint64_t{0});
-  return out.flush();
+  RdbFileWriter file(keyspace, facts, options);
+  file.begin(sink);
+  const rdb::Form form = form_for(keyspace, facts, options);
+  for (int i = 0; options.with_keys && i < keyspace.count(); ++i) {
+    const Database& db = keyspace.db(i);
+    if (db.size() == 0) continue;
+    Encoder& out = file.select(i);
+    const auto write = [&](const Entry& entry) {
+      if (!out.failed()) write_record(out, form, options.use, keyspace.context(), entry);
+    };
+    if (options.slots.empty()) db.walk(write);
+    for (const Slot slot : options.slots) db.walk_slot(slot, write);
+  }
+  return file.finish();
+}
+
+SnapshotFormat make_rdb_format(const Keyspace& keyspace, const RdbFacts& facts,
+                               const RdbWriteOptions& options) {
+  SnapshotFormat format{.keys = nullptr, .writer = std::make_unique<RdbFileWriter>(keyspace, facts, options)};
+  if (options.with_keys)
+    format.keys =
+        std::make_unique<RecordEncoder>(keyspace.context(), form_for(keyspace, facts, options), options);
+  return format;
 }
 
 }  // namespace skein

@@ -6,9 +6,10 @@
 
 namespace skein {
 
-FullSyncPlan::Arrival FullSyncPlan::on_arrival(const Applicant& applicant, bool child, bool log_holds_start) {
+FullSyncPlan::Arrival FullSyncPlan::on_arrival(const Applicant& applicant, bool is_busy,
+                                               bool log_holds_start) {
   const auto judge = [&] {
-    if (!under_way_) return child ? Arrival::kWaitsBehindForeign : Arrival::kWaits;
+    if (!under_way_) return is_busy ? Arrival::kWaitsBehindForeign : Arrival::kWaits;
     if (under_way_->kind == Kind::kStream) return Arrival::kWaitsBehindStream;
     if (under_way_->wish != applicant.wish) return Arrival::kWaitsBehindOther;
     return log_holds_start ? Arrival::kJoins : Arrival::kWaitsBehindLog;
@@ -23,8 +24,8 @@ void FullSyncPlan::on_left(Number number) {
 }
 
 std::optional<FullSyncPlan::Start> FullSyncPlan::next_start(MonoTime now, const FullSyncPolicy& policy,
-                                                            bool child) const {
-  if (child || under_way_) return std::nullopt;
+                                                            bool is_busy) const {
+  if (is_busy || under_way_) return std::nullopt;
   std::vector<SnapshotWish> seen;
   for (const Applicant& oldest : waiting_) {
     if (std::find(seen.begin(), seen.end(), oldest.wish) != seen.end()) continue;

@@ -1,19 +1,12 @@
 """The events that stalls.py measures. Each scenario runs several of them on one dataset, because loading it takes the most time."""
 
-import contextlib
-import os
 import pathlib
-import random
-import re
-import signal
-import time
 from typing import Any, Callable, Iterable
 
 from bench_servers import wait_until
 from stall_run import PATIENCE, Run, ask, wait_for
 
 from testbed import request_bytes
-from testbed.copy_on_write import wait_for_child
 
 FILL = """
 for first = 1, ARGV[1], 100 do
@@ -51,7 +44,7 @@ def keys(run: Run) -> None:
     count, file = run.scaled(20_000_000), strings(run)
     with run.event("Loading at startup"):
         primary = run.start(file, repl_backlog_size="1gb")
-    with run.event("Full sync", is_linear=True):
+    with run.event("Full sync"):
         replica = run.start_replica()
     with run.event("Adding 10% more keys"):
         ask(primary, "DEBUG", "SET-ACTIVE-EXPIRE", 0)
@@ -71,13 +64,10 @@ def keys(run: Run) -> None:
         wait_until(lambda: not run.is_supported or int(primary.info("stats")["active_defrag_misses"]) > count // 50, PATIENCE)
         client.ask("CONFIG", "SET", "activedefrag", "no")
     run.command("SWAPDB 0 1")
-    with run.event("Starting an AOF rewrite", is_linear=True):
+    with run.event("Starting an AOF rewrite"):
         ask(primary, "CONFIG", "SET", "appendonly", "yes")
-        child = wait_for_child(primary)
         wait_until(lambda: sum(each.stat().st_size for each in primary.folder.rglob("temp-*")) > count * 20, PATIENCE)
-        os.kill(child, signal.SIGSTOP)
     with run.event("Canceling it"):
-        os.kill(child, signal.SIGCONT)
         ask(primary, "CONFIG", "SET", "appendonly", "no")
     for server in (primary, replica):
         ask(server, "CONFIG", "SET", "save", "36000 1")
@@ -104,7 +94,7 @@ def collections(run: Run) -> None:
     file = run.dataset("collections", "EVAL", FILL, 0, count)
     with run.event("Loading five collections"):
         primary = run.start(file)
-    with run.event("Full sync of them", is_linear=True):
+    with run.event("Full sync of them"):
         run.start_replica()
     run.command(f"LTRIM list 0 {count // 2}", "`LTRIM` of half a list", is_linear=True)
     run.command("XGROUP DELCONSUMER stream group 0", "`XGROUP DELCONSUMER`, 10% pending", is_linear=True)
@@ -192,25 +182,5 @@ def clients(run: Run) -> None:
     disconnect("All idle clients time out", "CONFIG", "SET", "timeout", 1)
 
 
-def save_under_writes(run: Run) -> None:
-    """The writes follow the progress of the child, so that the result does not depend on its speed."""
-    count, value = run.scaled(50_000), random.randbytes(20_000)
-    server = run.start(rdb_key_save_delay=100)
-    send_all(server, (request_bytes("SET", i, value) for i in range(count)))
-    with run.event("`BGSAVE` of 1 GB in 20 kB values, with half as many writes", is_linear=True):
-        ask(server, "BGSAVE")
-        child, written = wait_for_child(server), 0
-        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
-            while True:
-                os.kill(child, signal.SIGSTOP)
-                due = sum(each.stat().st_size for each in server.folder.glob("temp-*")) // len(value) // 2
-                send_all(server, (request_bytes("SET", random.randrange(count), value) for _ in range(written, due)))
-                written = due
-                private = re.findall(r"Private_\w+: +(\d+)", pathlib.Path(f"/proc/{child}/smaps_rollup").read_text())
-                run.child_bytes = max(run.child_bytes, 1024 * sum(map(int, private)))
-                os.kill(child, signal.SIGCONT)
-                time.sleep(0.1)
-
-
 SCENARIOS: dict[str, Callable[[Run], None]] = {
-    each.__name__: each for each in (keys, cluster, collections, other_data, clients, save_under_writes)}
+    each.__name__: each for each in (keys, cluster, collections, other_data, clients)}

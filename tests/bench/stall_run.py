@@ -18,7 +18,7 @@ OPTIONS = {"appendonly": "no", "enable_debug_command": "yes", "rdbcompression": 
 class Result(TypedDict):
     ms: list[float]  # The longest stall of the primary, and of its replica if it has one.
     mb: int          # How far the primary's resident memory has risen.
-    is_linear: bool  # The primary forks, or the command must visit each element.
+    is_linear: bool  # The command must visit each element.
 
 
 def ask(server: Any, *words: object) -> Any:
@@ -41,9 +41,7 @@ class Run:
         self.binary, self.percent, self.datasets, self.cleanup = binary, percent, datasets, cleanup
         self.results: dict[str, Result] = {}
         self.measured: list[Any] = []
-        # An event may set these two.
-        self.child_bytes = 0
-        self.is_supported = True
+        self.is_supported = True  # An event may clear this.
 
     def scaled(self, count: int) -> int:
         return count * self.percent // 100
@@ -89,7 +87,7 @@ class Run:
     @contextlib.contextmanager
     def event(self, title: str, is_linear: bool = False) -> Iterator[None]:
         self.settle()
-        self.child_bytes, self.is_supported = 0, True
+        self.is_supported = True
         for server in self.measured:
             with open(server.folder / "stall", "r+b") as file:
                 file.write(bytes(8))
@@ -100,7 +98,7 @@ class Run:
         if self.is_supported:
             stalls = [round(int.from_bytes((each.folder / "stall").read_bytes(), sys.byteorder) / 1e6, 1) for each in self.measured]
             assert all((each.folder / "stall").read_bytes() != bytes(8) for each in self.measured), "the meter is not loaded"
-            grown = round((max(peak_bytes(self.measured[0]) - before, 0) + self.child_bytes) / 1e6)
+            grown = round(max(peak_bytes(self.measured[0]) - before, 0) / 1e6)
             self.results[title] = Result(ms=stalls, mb=grown, is_linear=is_linear)
             print(f"  {title:<62}{' / '.join(map(str, stalls)):>18} ms{grown:7} MB", flush=True)
 

@@ -7,7 +7,7 @@
   stalls.py --publish             also saves the results in stalls.json, and updates docs/performance.md
 
 A stall is CPU time of the main thread, so it leaves out waits for the disk and for other processes. The exit code is 1 if a stall
-exceeds 15 ms and has more than doubled from the smallest size, unless the event forks or must visit each element.
+exceeds 15 ms and has more than doubled from the smallest size, unless the event must visit each element.
 """
 
 import argparse
@@ -57,10 +57,8 @@ def publish(columns: dict[str, Column]) -> None:
     page.write_text(re.sub(r"(?s)(?<=stalls.py -->\n).*?(?=<!-- End)", f"\n{format_table(saved)}\n", page.read_text()))
 
 
-def avoidable_ms(title: str, result: Result) -> float:
-    """Returns the longest stall that is neither a fork nor a visit of each element. In a full sync, only the primary forks."""
-    if title.startswith("Full sync"):
-        return float(result["ms"][1])
+def avoidable_ms(result: Result) -> float:
+    """Returns the longest stall, unless the event must visit each element."""
     return 0 if result["is_linear"] else float(max(result["ms"]))
 
 
@@ -91,7 +89,7 @@ def main() -> None:
                 publish(columns)
     sizes = list(columns.values())
     if growing := [title for title, result in sizes[-1].items()
-                   if avoidable_ms(title, result) > max(LIMIT_MS, 2 * avoidable_ms(title, sizes[0][title]))]:
+                   if avoidable_ms(result) > max(LIMIT_MS, 2 * avoidable_ms(sizes[0][title]))]:
         sys.exit("These stalls grow with the size: " + "; ".join(growing))
 
 

@@ -64,12 +64,12 @@ class RecordedSnapshots : public SnapshotActions {
   std::vector<std::string> asked;
   PersistenceFacts facts;
   std::optional<std::string> refusal;
-  bool child = false;
+  bool running = false;
 
   PersistenceFacts persistence_facts() override { return facts; }
   Result<void> save() override { return note("save"); }
   [[nodiscard]] bool is_saving() const override { return facts.saving; }
-  [[nodiscard]] bool has_child() const override { return child; }
+  [[nodiscard]] bool is_running() const override { return running; }
   Result<void> save_in_background() override { return note("background save"); }
   void schedule_save() override { (void)note("schedule"); }
   Result<void> reload(const Reload& how) override {

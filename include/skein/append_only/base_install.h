@@ -15,7 +15,7 @@ namespace skein::append_only {
 class BaseInstall {
  public:
   enum class Step : std::uint8_t {
-    kRenameBase,     // Rename the child's temporary file to its name in manifest().
+    kRenameBase,     // Rename the snapshot's temporary file to its name in manifest().
     kWriteManifest,  // Write the manifest, which commits the new base file.
     // After a failure, delete the new base file unless the manifest on disk lists it.
     kRemoveUnlistedBase,

@@ -8,6 +8,7 @@
 
 #include <skein/base/redis_version.h>
 #include <skein/keyspace/entry.h>
+#include <skein/keyspace/value_parts.h>
 
 namespace skein::append_only {
 
@@ -16,6 +17,10 @@ class CommandSink {
   virtual ~CommandSink() = default;
   // The arguments are valid only during the call.
   virtual void write_command(std::span<const std::string_view> arguments) = 0;
+
+  // Only a background snapshot overrides these two. If deferral() is not null, the value's parts go there.
+  [[nodiscard]] virtual PartDeferral* deferral() { return nullptr; }
+  virtual void write_set(std::string_view key, std::string_view value) { add({"SET", key, value}); }
 
   void add(std::initializer_list<std::string_view> arguments) {
     write_command({arguments.begin(), arguments.size()});
@@ -29,8 +34,8 @@ struct KeyCommandOptions {
   bool avoids_restore = false;
 };
 
-// Writes the commands that recreate `entry` on a server where the key does not exist. The expiry commands
-// come last, because a key or field that expired midway would be recreated by the remaining commands.
+// Writes the commands that recreate `entry` on a server where the key does not exist. The key's expiry
+// comes last, because a key that expired midway would be recreated by the remaining commands.
 void write_key_commands(const Entry& entry, const KeyCommandOptions& options, CommandSink& out);
 
 }  // namespace skein::append_only

@@ -36,7 +36,7 @@ struct RewriteInputs {
   RewritePace::Rule growth;
   bool keeps_history = false;  // The value of aof-disable-auto-gc.
   bool base_is_rdb = true;     // A new base file would use the RDB format rather than commands.
-  bool has_child = false;      // A child process of any kind is running. Only one can run at a time.
+  bool has_snapshot = false;   // A snapshot of any kind is running. Only one can run at a time.
   bool is_loading = false;
   bool is_in_transaction = false;
   bool follows_primary = false;
@@ -52,10 +52,10 @@ struct NewData {
   std::optional<CopyKind> aof_copy{};  // Set if the old AOF must be kept.
 };
 
-// The result of the child process that ForkBase started.
+// The result of the snapshot that StartBase started.
 struct BaseOutcome {
   Result<void> written;
-  std::string path;  // The temporary file, or empty if the child was killed.
+  std::string path;  // The temporary file, or empty if the snapshot was cancelled.
 };
 
 namespace rewrite_effect {
@@ -113,17 +113,17 @@ struct MarkOutdated {
 };
 struct ClearOutdated {};
 
-// Effects that start or stop the child process, or discard its output.
+// Effects that start or stop the snapshot, or discard its output.
 
-// Forks a child that writes a new AOF base file. May fail. When the child exits, the caller must pass `round`
+// Starts a snapshot that writes a new AOF base file. May fail. When it ends, the caller must pass `round`
 // to RewriteMachine::on_base_ended().
-struct ForkBase {
+struct StartBase {
   std::uint64_t round = 0;
 };
-struct KillChild {
-  bool spares_snapshot = false;  // If true, the child is killed only if it is writing an AOF base file.
+struct CancelSnapshot {
+  bool spares_snapshot = false;  // If true, the snapshot is cancelled only if it is writing an AOF base file.
 };
-struct EndStalledChild {};
+struct EndStalledSnapshot {};
 struct DropBase {
   std::string path;
 };
@@ -159,7 +159,7 @@ struct ResetDurable {
 // Installs the new base file (BaseInstall) on the background thread. The caller then calls on_persisted().
 struct Persist {
   Manifest next;
-  std::string base;  // The temporary file that the child wrote.
+  std::string base;  // The temporary file that the snapshot wrote.
   bool keeps_history = false;
 };
 struct WaitForJobs {};
@@ -176,9 +176,9 @@ struct Say {
 using Effect =
     std::variant<LockDir, RestoreDir, UnlockDir, CloseDir, NoteOwnFiles, ReadManifest, WriteManifest,
                  KeepForeignFiles, LookForOldFiles, MeasureSpace, MeasureFiles, CreateIncrFile,
-                 RemoveUnlisted, RemoveHistory, NoteDump, MarkOutdated, ClearOutdated, ForkBase, KillChild,
-                 EndStalledChild, DropBase, BeginStream, StartOver, TrustStream, WriteOut, AwaitIdle,
-                 SwitchIncrFile, EndStream, ResetDurable, Persist, WaitForJobs, RefreshGates, Say>;
+                 RemoveUnlisted, RemoveHistory, NoteDump, MarkOutdated, ClearOutdated, StartBase,
+                 CancelSnapshot, EndStalledSnapshot, DropBase, BeginStream, StartOver, TrustStream, WriteOut,
+                 AwaitIdle, SwitchIncrFile, EndStream, ResetDurable, Persist, WaitForJobs, RefreshGates, Say>;
 
 }  // namespace rewrite_effect
 

@@ -12,7 +12,8 @@
 //
 // turn_off() leads to Off from every phase. before_new_data() leads to AwaitingData from every phase but Off.
 //
-// The work state says what is running in the background. Each fork starts a numbered attempt, called a round:
+// The work state says what is running in the background. Each snapshot starts a numbered attempt, called a
+// round:
 //
 //     Idle -+-> WritingFirstBase ---------------+-> Persisting --> Idle
 //           +-> Switching --> WritingBase ------+
@@ -67,7 +68,7 @@ class RewriteMachine {
   [[nodiscard]] Plan turn_off(const Inputs& facts) const;
   // Handles BGREWRITEAOF. If `later` is set, the rewrite is only scheduled, and starts after the current
   // command.
-  [[nodiscard]] Plan ask_rewrite(bool later, bool child_writes_base, const Inputs& facts);
+  [[nodiscard]] Plan ask_rewrite(bool later, bool is_writing_base, const Inputs& facts);
   // Removes the history entries from the manifest, and then deletes their files.
   [[nodiscard]] Plan forget_history();
   [[nodiscard]] Plan on_cron(MonoTime now, const Inputs& facts) const;
@@ -132,7 +133,7 @@ class RewriteMachine {
     std::uint64_t round;
     WritingBase base;
     Manifest next;
-    // Set if the child exited before the switch to the new incremental file finished.
+    // Set if the snapshot ended before the switch to the new incremental file finished.
     std::optional<BaseOutcome> ended;
   };
   using WritingRecovery = rewrite_step::Recovery;
@@ -180,7 +181,7 @@ class RewriteMachine {
   Plan advance(const rewrite_step::FirstDirRead& step, const Results& found, const Inputs& facts);
   Plan advance(const rewrite_step::FirstManifestWritten& step, const Results& found, const Inputs& facts);
   Plan advance(const rewrite_step::FirstIncrCreated& step, const Results& found, const Inputs& facts);
-  Plan advance(const rewrite_step::FirstForked& step, const Results& found, const Inputs& facts);
+  Plan advance(const rewrite_step::FirstBaseStarted& step, const Results& found, const Inputs& facts);
   Plan advance(const rewrite_step::SpaceReadAtFailure& step, const Results& found, const Inputs& facts);
   Plan advance(const rewrite_step::StreamTrusted& step, const Results& found, const Inputs& facts);
 
@@ -190,17 +191,17 @@ class RewriteMachine {
   [[nodiscard]] Plan start_rewrite(const Inputs& facts);
   [[nodiscard]] Plan on_base(WritingBase writing, const BaseOutcome& base, const Inputs& facts);
   [[nodiscard]] Plan on_recovery(WritingRecovery recovery, const BaseOutcome& base, const Inputs& facts);
-  [[nodiscard]] Plan fork_one_off(Manifest next, const Inputs& facts);
+  [[nodiscard]] Plan start_one_off(Manifest next, const Inputs& facts);
   [[nodiscard]] Plan on_one_off(Manifest next, const BaseOutcome& base, const Inputs& facts);
-  [[nodiscard]] Plan fail_fork(const Error& error);
+  [[nodiscard]] Plan fail_start(const Error& error);
   Plan advance(const rewrite_step::WrittenOut& step, const Results& found, const Inputs& facts);
-  Plan advance(const rewrite_step::Forked& step, const Results& found, const Inputs& facts);
-  Plan advance(const rewrite_step::RecoveryForked& step, const Results& found, const Inputs& facts);
+  Plan advance(const rewrite_step::BaseStarted& step, const Results& found, const Inputs& facts);
+  Plan advance(const rewrite_step::RecoveryBaseStarted& step, const Results& found, const Inputs& facts);
   Plan advance(const rewrite_step::OldFileTried& step, const Results& found, const Inputs& facts);
   Plan advance(const rewrite_step::RecoveryFileCreated& step, const Results& found, const Inputs& facts);
   Plan advance(const rewrite_step::OneOffDirRead& step, const Results& found, const Inputs& facts);
   Plan advance(const rewrite_step::OneOffManifestWritten& step, const Results& found, const Inputs& facts);
-  Plan advance(const rewrite_step::OneOffForked& step, const Results& found, const Inputs& facts);
+  Plan advance(const rewrite_step::OneOffBaseStarted& step, const Results& found, const Inputs& facts);
 
   std::optional<Enabled> enabled_;
   Work work_;

@@ -43,7 +43,7 @@ struct FirstIncrCreated {
   bool turns_on;
   Manifest next;
 };
-struct FirstForked {
+struct FirstBaseStarted {
   bool turns_on;
 };
 struct SpaceReadAtFailure {
@@ -53,15 +53,15 @@ struct StreamTrusted {};
 
 // The steps of a normal rewrite.
 struct WrittenOut {};
-struct Forked {};
+struct BaseStarted {};
 
 // The steps of a recovery rewrite, which runs while writes to the incremental file are failing.
 struct Recovery {
-  ReplOffset from;  // The replication offset at the time of the fork.
+  ReplOffset from;  // The replication offset at the start of the snapshot.
   int db;
   bool is_snapshot;
 };
-struct RecoveryForked {};
+struct RecoveryBaseStarted {};
 struct OldFileTried {
   Recovery recovery;
   std::string base;
@@ -75,13 +75,13 @@ struct RecoveryFileCreated {
 // The steps of a one-off rewrite: BGREWRITEAOF with the AOF disabled.
 struct OneOffDirRead {};
 struct OneOffManifestWritten {};
-struct OneOffForked {};
+struct OneOffBaseStarted {};
 
-using Step =
-    std::variant<LockedToEnable, ClosedToDisable, ClosedForSync, OutdatedMarked, HistoryForgotten,
-                 CronPrepared, SpaceReadForRetry, FirstDirRead, FirstManifestWritten, FirstIncrCreated,
-                 FirstForked, SpaceReadAtFailure, StreamTrusted, WrittenOut, Forked, RecoveryForked,
-                 OldFileTried, RecoveryFileCreated, OneOffDirRead, OneOffManifestWritten, OneOffForked>;
+using Step = std::variant<LockedToEnable, ClosedToDisable, ClosedForSync, OutdatedMarked, HistoryForgotten,
+                          CronPrepared, SpaceReadForRetry, FirstDirRead, FirstManifestWritten,
+                          FirstIncrCreated, FirstBaseStarted, SpaceReadAtFailure, StreamTrusted, WrittenOut,
+                          BaseStarted, RecoveryBaseStarted, OldFileTried, RecoveryFileCreated, OneOffDirRead,
+                          OneOffManifestWritten, OneOffBaseStarted>;
 
 }  // namespace rewrite_step
 

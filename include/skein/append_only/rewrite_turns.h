@@ -1,5 +1,5 @@
 // Makes the nodes of a shard take turns with their automatic AOF rewrites and saves. They get the same
-// writes, so they would otherwise all fork, and reach their peak of memory and disk traffic, at the same
+// writes, so they would otherwise all start, and reach their peak of memory and disk traffic, at the same
 // time.
 #pragma once
 

@@ -46,11 +46,6 @@ inline constexpr std::size_t kCacheLine = 64;
 [[nodiscard]] void* allocate_lines(std::size_t size);
 void release_lines(void* memory, std::size_t size);
 
-// Unmaps the whole pages in a range of at least kMinDiscardedBytes, which then read as zeros. A forked child
-// does this with data that it has saved, so that the parent can change them without a copy.
-inline constexpr std::size_t kMinDiscardedBytes = 8192;
-void discard_pages(const void* memory, std::size_t size);
-
 // While an object of this class exists, the thread's operator new and operator delete bypass jemalloc's
 // thread cache. Objects must not be nested.
 class UncachedAllocations {

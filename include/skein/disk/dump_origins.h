@@ -28,7 +28,7 @@ class DumpOrigins {
   [[nodiscard]] DumpOrigin origin_of(const std::string& path) const;
   // Returns whether there is a file with contents that is not this server's own.
   [[nodiscard]] bool is_foreign(const std::string& path) const;
-  // Keeps a copy of a foreign file. Call it just before the file is replaced. It is safe in a child process.
+  // Keeps a copy of a foreign file. Call it just before the file is replaced.
   [[nodiscard]] Result<void> make_room(const std::string& path) const;
 
   // Makes the file this server's own until the process ends, for example because it has been loaded.

@@ -20,10 +20,11 @@ namespace skein {
 
 // The process whose unfinished file has this name; nothing: it is no such name. 0: the name tells no process.
 //
-//   temp-<pid>.rdb            a snapshot
-//   temp-sync-<pid>.rdb       a snapshot for replicas that gets no other name
-//   temp-<time>.<pid>.rdb     a data set that came from a primary
-//   temp-spill-<six>          what was to follow a full sync; it has its name for a moment only
+//   temp-<pid>.rdb                a snapshot in the foreground
+//   temp-snapshot-<pid>-<n>.rdb   a snapshot in the background
+//   temp-sync-<pid>[-<n>].rdb     a snapshot for replicas that gets no other name
+//   temp-<time>.<pid>.rdb         a data set that came from a primary
+//   temp-spill-<six>              what was to follow a full sync; it has its name for a moment only
 [[nodiscard]] std::optional<pid_t> writer_of_unfinished(std::string_view name);
 
 struct Leftover {

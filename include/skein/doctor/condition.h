@@ -13,6 +13,7 @@
 #include <vector>
 
 #include <skein/base/link_rejection.h>
+#include <skein/base/snapshot_shortage.h>
 #include <skein/base/successor_check.h>
 #include <skein/base/time.h>
 #include <skein/doctor/finding.h>
@@ -37,9 +38,11 @@ struct NodeCondition {
   std::string folder;                     // The value of the `dir` directive.
   std::string aof_error;                  // Why the AOF cannot be written, or empty if it can.
   std::uint64_t aof_unwritten_bytes = 0;  // Bytes of acknowledged writes not yet in the AOF.
-  bool last_snapshot_failed = false;      // True if rdb_last_bgsave_status is err.
+  bool last_snapshot_failed = false;      // The last background save ended with an error.
   bool refuses_for_snapshots = false;     // Writes are refused by stop-writes-on-bgsave-error.
-  bool is_disk_full = false;              // A file could not be written for lack of space.
+  SnapshotShortage snapshot_shortage = SnapshotShortage::kNone;
+  std::optional<LargeSnapshot> large_snapshot;
+  bool is_disk_full = false;  // A file could not be written for lack of space.
 
   // Reasons why a restart would not bring this node back with its data. Each is empty unless it applies.
   std::string start_error;

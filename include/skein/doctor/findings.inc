@@ -72,6 +72,10 @@ FINDING(kReplicaTooOld, kWarning, "A replica's version is too old",
         "The primary refuses to sync a replica whose [version is too old for the "
         "dataset](migration.md#compatibility-with-older-replicas).",
         kNone, kUnsynced)
+FINDING(kSnapshotLacksMemory, kWarning, "A snapshot does not fit into the container",
+        "Keys changed faster than the disk or peer took their old values, and the container had no room for "
+        "the queue. The snapshot was cancelled, or its retry slows down writes.",
+        kNone, kStorage | kUnsynced)
 FINDING(kLastSnapshotFailed, kWarning, "The last snapshot failed",
         "The last RDB snapshot failed, but the server still accepts writes.",
         kStorage, kStorage)
@@ -390,6 +394,9 @@ FINDING(kSecretInRotation, kNotice, "The cluster secret is being rotated",
 FINDING(kOldestPeerLowered, kNotice, "An older replica restricts commands",
         "An older replica has [lowered `oldest-peer`](migration.md#compatibility-with-older-replicas), which "
         "stays so because that replica may return.")
+FINDING(kSnapshotUsedMemory, kNotice, "The last snapshot needed much memory",
+        "The last background snapshot queued old values of more than a tenth of the used memory, and more "
+        "than 32 MiB.")
 FINDING(kMemoryFragmented, kNotice, "Memory is fragmented",
         "At least 40% more memory is resident than allocated, and [the "
         "waste](tuning.md#active-defragmentation) exceeds `active-defrag-ignore-bytes`.")

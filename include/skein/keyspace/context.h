@@ -73,6 +73,11 @@ struct DeferredWork {
   std::vector<std::shared_ptr<void>> discarded;
   std::size_t discarded_bytes = 0;
   bool collects_discarded = false;
+
+  void discard(std::shared_ptr<void> data, std::size_t bytes) {
+    discarded_bytes += bytes;
+    discarded.push_back(std::move(data));
+  }
 };
 
 // Counts the changes since the last save, like Redis's `dirty` counter.
@@ -113,16 +118,21 @@ class UnsavedChanges {
   std::uint64_t saved_ = 0;
 };
 
-// Sees the keyspace before each change, whereas a KeyListener hears of it afterwards. It may read with
-// Database::peek(), and must change nothing. Loading and defragmentation are not changes.
+class DetachedTables;
+
+// Sees the keyspace before each change, whereas a KeyListener hears of it afterwards. It must not change any
+// content. Loading, defragmentation and SWAPDB are not changes.
 class ChangeObserver {
  public:
   virtual ~ChangeObserver() = default;
   // The key may be about to be created, changed or deleted. One command can call this several times for a
   // key. The first call sees the old value.
   virtual void before_key_changes(int db, const KeyRef& key) = 0;
-  // A flush or SWAPDB is about to replace all keys of the database. There are no calls for the single keys.
-  virtual void before_database_changes(int db) = 0;
+  // A flush has detached these tables, without calls for the single keys. Returns true if the observer has
+  // moved them away, and will free them.
+  virtual bool take_flushed(DetachedTables& /*tables*/) { return false; }
+  // A pending key was replaced or deleted without before_key_changes(), which is a bug.
+  virtual void on_missed_change(std::string_view /*key*/) {}
 };
 
 struct KeyspaceContext {
@@ -130,9 +140,6 @@ struct KeyspaceContext {
   UnixMillis now{};
   std::uint64_t caller = 0;      // The ID of the client whose command is running, or 0.
   bool caller_no_touch = false;  // CLIENT NO-TOUCH: the command does not update LRU/LFU data.
-  // Set while a snapshot child shares the dataset's memory. Reads must then not write to keys or values,
-  // because the kernel would copy each page that they touch.
-  bool has_child = false;
   ChangeObserver* observer = nullptr;
   KeyEvents events;
   UnsavedChanges unsaved;

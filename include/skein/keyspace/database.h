@@ -42,6 +42,8 @@ class DetachedTables {
   [[nodiscard]] std::size_t memory() const;
 
  private:
+  friend class PendingKeys;
+
   TableSet tables_;
   ExpiryQueue due_hashes_;
 };
@@ -61,8 +63,6 @@ struct Alteration {
 //   kInspect   yes                   yes                   EXISTS, TYPE, TTL
 //   kLookInto  yes                                         OBJECT
 //   kCheck
-//
-// While a child process runs, only a change to the key updates its access clock.
 enum class Use : std::uint8_t { kRead, kChange, kInspect, kLookInto, kCheck };
 
 class Database {
@@ -119,7 +119,7 @@ class Database {
     if (entry == nullptr) {
       if (use == Use::kRead || use == Use::kInspect) tell(key, KeyEvent::kKeymiss);
     } else if (use == Use::kRead || use == Use::kChange) {
-      freshen_unchanged(*entry);
+      freshen(*entry);
     }
     return entry;
   }
@@ -222,8 +222,10 @@ class Database {
   // Removes about `count` keys of a slot, continuing at `cursor`, and returns their names.
   std::vector<std::string> erase_some_in_slot(Slot slot, std::uint64_t& cursor, std::size_t count);
 
-  // Takes everything out. The caller decides where it is freed.
+  // Takes everything out. The caller decides where it is freed. It bypasses the ChangeObserver, unlike
+  // Keyspace::flush().
   [[nodiscard]] DetachedTables detach_all();
+  // If the databases belong to different keyspaces, one with a ChangeObserver must be flushed first.
   void swap_content(Database& other);
 
   // Defragments the entries of one bucket, without any event or change to their access clocks. `visit` gets
@@ -251,6 +253,7 @@ class Database {
   [[nodiscard]] std::uint64_t expiry_rounds() const { return sweep_.rounds(); }
 
  private:
+  friend class PendingKeys;
   using Table = TableSet::Table;
 
   [[nodiscard]] static Slot slot_of(std::string_view key);
@@ -274,6 +277,7 @@ class Database {
     if (context_.observer != nullptr) [[unlikely]]
       context_.observer->before_key_changes(index_, key);
   }
+  void report_missed_change(const KeyRef& key) const;
   // Describes how a tracked entry (Entry::is_tracked) appears in `due_hashes_` or `module_keys_`. It stays
   // usable after the entry has changed or moved.
   struct Listing {
@@ -325,9 +329,6 @@ class Database {
     const AccessClock before = entry.access_clock();
     const AccessClock after = context_.rules.access.used(before, context_.now, context_.random);
     if (after != before) entry.set_access_clock(after);
-  }
-  void freshen_unchanged(Entry& entry) const {
-    if (!context_.has_child) freshen(entry);
   }
   // An expired key was doomed before, and what is evicted is not to come back: neither is a change that a
   // snapshot waits for.
@@ -413,9 +414,7 @@ class Database::Change {
     db_.relink(key_, at_, before_, had_expiry_, entry_);
     if (listing_ || entry_->is_tracked()) [[unlikely]]
       db_.relist(listing_, entry_);
-    // While a child process runs, lookups leave the access clock alone.
-    if (is_looked_up_ ? changes_ > 0 && db_.context_.has_child : changes_ > 0 || !db_.context_.has_child)
-      db_.freshen(*entry_);
+    if (!is_looked_up_) db_.freshen(*entry_);
   }
 
   Database& db_;

@@ -5,7 +5,8 @@
 // when it does, is database.h's business.
 //
 //   offset 0  u8  encoding, which includes the type
-//          1  u8  flags: expiry present, long key, where the value is, how the clock counts, copied number
+//          1  u8  flags: expiry present, long key, where the value is, how the clock counts, copied number,
+//                   frozen string
 //          2  u8  allocation size in units of 16 bytes; 0 with a long key (then computed)
 //          3  u8  key size; 0 with a long key
 //          4  u24 access clock: LRU seconds, or LFU minutes and counter
@@ -110,21 +111,28 @@ class Entry {
   // the shorter of entry and scratch.
   [[nodiscard]] std::string_view bytes(Scratch& scratch) const;
   [[nodiscard]] std::size_t size() const;
-  // Neither of a number nor of an object.
-  [[nodiscard]] char* mutable_bytes();
+  // Returns the start of the value's bytes, of which the caller may overwrite `size` from `offset` on. The
+  // value must be neither a number nor an object.
+  [[nodiscard]] char* mutable_bytes(std::size_t offset = 0, std::size_t size = SIZE_MAX / 2);
   // Returns the value if it is a separate object, and otherwise null.
   [[nodiscard]] const ValueObject* object() const { return stored_object(); }
   [[nodiscard]] ValueObject* object() { return stored_object(); }
-  // Returns whether the value is an object or has at least kHugeValue bytes.
+  // Returns whether the value is an object, a frozen string, or has at least kHugeValue bytes.
   [[nodiscard]] bool has_detachable_value() const {
-    return storage() >= Storage::kExternal &&
-           (storage() == Storage::kObject || load<External>(value_area()).capacity >= kHugeValue);
+    return storage() >= Storage::kExternal && (storage() == Storage::kObject || has_frozen_string() ||
+                                               load<External>(value_area()).capacity >= kHugeValue);
   }
   // Leaves an empty value behind, which is to be replaced or destroyed. Bytes are returned in an object that
-  // only frees them.
+  // only frees them. A frozen value goes to its reader instead, and the result is null.
   [[nodiscard]] std::unique_ptr<ValueObject> take_object();
-  // Calls discard_pages() for the value's large parts. The process must never read the value again.
-  void discard_value_pages() const;
+
+  // Like ValueObject::freeze(), for an object or for a string of more than kMaxEmbedded bytes.
+  [[nodiscard]] std::unique_ptr<FrozenValue> freeze(std::size_t& memory);
+  [[nodiscard]] bool is_frozen() const {
+    return has_frozen_string() || (object() != nullptr && object()->frozen() != nullptr);
+  }
+  // Gives the frozen value to its reader, and leaves an empty one, which is to be replaced or destroyed.
+  void give_up_frozen_value();
 
   // Whether a part of the value lies beyond the entry's first two lines, and begins to fetch it.
   [[nodiscard]] bool has_long_value() const {
@@ -169,13 +177,19 @@ class Entry {
   static constexpr int kStorageShift = 2;
   static constexpr std::uint8_t kCountsUsesFlag = 16;
   static constexpr std::uint8_t kCopiedFlag = 32;
+  static constexpr std::uint8_t kFrozenFlag = 64;
   static constexpr std::size_t kLine = 64;
+
+  class FrozenString;
 
   // A value too large to embed, in an allocation of its own with room to grow.
   struct External {
     char* data;
     std::size_t size;
-    std::size_t capacity;
+    union {
+      std::size_t capacity;
+      FrozenString* frozen;  // With kFrozenFlag. That object then has the capacity.
+    };
   };
   struct Shape {
     std::size_t key_size;
@@ -219,6 +233,12 @@ class Entry {
   [[nodiscard]] ValueObject* stored_object() const {
     return storage() == Storage::kObject ? load<ValueObject*>(value_area()) : nullptr;
   }
+  [[nodiscard]] bool has_frozen_string() const { return (flags_ & kFrozenFlag) != 0; }
+  [[nodiscard]] FrozenString& frozen_string() const { return *load<External>(value_area()).frozen; }
+  // Tells a frozen string's reader that this is now its entry.
+  void adopt_frozen_string();
+  [[nodiscard]] std::unique_ptr<ValueObject> detach_value();
+  void grow_frozen_string(std::size_t size);
   [[nodiscard]] Shape shape() const;
   [[nodiscard]] std::size_t allocated() const;
   [[nodiscard]] const char* value_area() const {

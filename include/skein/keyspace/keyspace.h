@@ -29,6 +29,7 @@ class Keyspace {
   void count_library_change() { ++context_.unsaved.count_; }
 
   // Takes everything out of one database, or of all when `db` is negative, and tells whoever listens.
+  // The result lacks the tables that a snapshot still needs.
   [[nodiscard]] std::vector<DetachedTables> flush(int db);
   void swap(int a, int b);
 

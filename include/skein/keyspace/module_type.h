@@ -32,6 +32,8 @@ class ModuleWriter {
   virtual void number(std::uint64_t value) = 0;
   virtual void real(double value) = 0;
   virtual void string(std::string_view bytes) = 0;
+  // Like string(), for the next array of a value whose FrozenValue is a FrozenBytes.
+  virtual void array(std::string_view bytes) = 0;
 };
 
 // A loader returns this for a value that is intact, but uses a variant of the format that it cannot load.
@@ -53,7 +55,7 @@ class ModuleLoader {
 
 using EmitCommand = std::function<void(std::initializer_list<std::string_view> arguments)>;
 
-// `save` and `write_commands` also run in forked children, so they must not take locks.
+// A snapshot can call `save` and `write_commands` in the middle of another command.
 struct ModuleType {
   unsigned version;  // The version of the format that `save` writes.
   void (*save)(const Entry& entry, ModuleWriter& out);
@@ -66,6 +68,11 @@ struct ModuleType {
   // Returns the bytes that `save` allocates. A type that converts its values to another form sets it, so that
   // DUMP can refuse a value for which there is no memory.
   std::size_t (*save_memory)(const Entry& entry) = nullptr;
+  // A type whose value consists of arrays sets these two. `write_commands` then omits the arrays' content,
+  // and `write_range` emits the commands for a range of it. `offset` counts through all arrays.
+  std::size_t (*array_bytes)(const Entry& entry) = nullptr;
+  void (*write_range)(std::string_view key, std::size_t offset, std::string_view bytes,
+                      const EmitCommand& emit) = nullptr;
 };
 
 }  // namespace skein

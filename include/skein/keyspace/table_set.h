@@ -5,7 +5,9 @@
 #pragma once
 
 #include <memory>
+#include <span>
 #include <utility>
+#include <vector>
 
 #include <skein/base/assert.h>
 #include <skein/base/ids.h>
@@ -39,6 +41,7 @@ class TableSet {
     std::swap(tables_, other.tables_);
     std::swap(count_, other.count_);
     std::swap(hints_, other.hints_);
+    pending_.swap(other.pending_);
   }
 
   [[nodiscard]] std::size_t count() const { return count_; }
@@ -57,18 +60,61 @@ class TableSet {
       own_[table].insert(hash, entry, entry->has_expiry(), rehash, ShelvedArrays{*this, table});
     }
   }
-  void erase(std::size_t table, std::uint64_t hash, const Entry* entry) {
-    if (is_single()) {
-      own_[table].erase(hash, entry);
-    } else {
-      own_[table].erase(hash, entry, ShelvedArrays{*this, table});
-    }
+  // erase(), clear() and replace() return true if they have removed a pending entry, which a snapshot should
+  // have taken first.
+  [[nodiscard]] bool erase(std::size_t table, std::uint64_t hash, const Entry* entry) {
+    const bool was_pending = is_single() ? own_[table].erase(hash, entry)
+                                         : own_[table].erase(hash, entry, ShelvedArrays{*this, table});
+    return was_pending && count_taken(table, 1);
   }
   // Empties one of several tables, without freeing its entries.
-  void clear(std::size_t table) { own_[table].clear(ShelvedArrays{*this, table}); }
-  void replace(std::size_t table, std::uint64_t hash, Table::Place place, Entry* entry) {
-    own_[table].replace(place, entry, entry->has_expiry());
+  [[nodiscard]] bool clear(std::size_t table) {
+    own_[table].clear(ShelvedArrays{*this, table});
+    return pending_ != nullptr && count_taken(table, pending_->counts[table]);
+  }
+  [[nodiscard]] bool replace(std::size_t table, std::uint64_t hash, Table::Place place, Entry* entry) {
+    const bool was_pending = own_[table].replace(place, entry, entry->has_expiry());
     if (entry->has_expiry() && is_single()) hints_.add(hash, own_[0].bucket_count());
+    return was_pending && count_taken(table, 1);
+  }
+
+  // Makes the entries of these slots pending, or all entries if there are no slots, and returns their number.
+  // `database` is remembered, because SWAPDB or a flush can move the tables. Requires !has_pending().
+  std::size_t mark_pending(int database, std::span<const Slot> slots) {
+    if (own_ == nullptr) return 0;
+    pending_ = std::make_unique<Pending>(database, std::vector<std::size_t>(count_));
+    const auto mark = [&](std::size_t table) {
+      own_[table].mark_pending();
+      pending_->total += pending_->counts[table] = own_[table].size();
+    };
+    for (const Slot slot : slots) mark(slot.value);
+    for (std::size_t table = 0; slots.empty() && table < count_; ++table) mark(table);
+    return pending_->total;
+  }
+  [[nodiscard]] bool has_pending() const { return pending_ != nullptr && pending_->total > 0; }
+  // Requires an earlier mark_pending().
+  [[nodiscard]] int pending_database() const { return pending_->database; }
+  void clear_pending() {
+    if (has_pending()) walk_pending(SIZE_MAX, [](const Entry&) {});
+    pending_.reset();
+  }
+  // Returns whether the entry was pending. It is not pending afterwards, and nothing moves.
+  bool take_pending(std::size_t table, Table::Place place) {
+    return own_[table].take_pending(place) && count_taken(table, 1);
+  }
+  // Takes and visits the pending entries of up to this many buckets. `visit` must not change the tables.
+  template <typename Visit>
+  void walk_pending(std::size_t buckets, Visit&& visit) {
+    const auto each = [&](const auto& add) {
+      for (Pending& walk = *pending_; buckets > 0 && walk.total > 0; --buckets) {
+        for (; walk.counts[walk.table] == 0; walk.bucket = 0) prefetch_ahead_of(++walk.table);
+        walk.bucket = own_[walk.table].take_pending_in(walk.bucket, [&](Entry& entry) {
+          count_taken(walk.table, 1);
+          add(entry);
+        });
+      }
+    };
+    visit_prefetched<Entry>(each, visit);
   }
 
   // A walk over many tables calls this for each of them, to prefetch the buckets of a later one.
@@ -131,6 +177,21 @@ class TableSet {
   }
 
  private:
+  struct Pending {
+    int database;
+    std::vector<std::size_t> counts;  // The number of pending entries in each table.
+    std::size_t total = 0;
+    // The position of walk_pending().
+    std::size_t table = 0;
+    std::uint32_t bucket = 0;
+  };
+  // Returns whether there were any.
+  bool count_taken(std::size_t table, std::size_t entries) {
+    pending_->counts[table] -= entries;
+    pending_->total -= entries;
+    return entries > 0;
+  }
+
   struct ShelvedArrays {
     TableSet& set;
     std::size_t table;
@@ -163,6 +224,7 @@ class TableSet {
   const Table* tables_;                     // to be read
   std::size_t count_;
   TtlHints hints_;  // Only for a single table. In cluster mode, SlotCounts serves this purpose.
+  std::unique_ptr<Pending> pending_;  // Null without a snapshot.
 };
 
 }  // namespace skein

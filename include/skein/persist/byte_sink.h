@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string_view>
+#include <utility>
 
 #include <skein/base/result.h>
 
@@ -12,6 +13,16 @@ class ByteSink {
   virtual ~ByteSink() = default;
   // All of it or an error; called with pieces of some 64 KiB, so it need not buffer.
   virtual Result<void> write(std::string_view bytes) = 0;
+};
+
+template <typename Write>
+class CallbackSink final : public ByteSink {
+ public:
+  explicit CallbackSink(Write callback) : callback_(std::move(callback)) {}
+  Result<void> write(std::string_view bytes) override { return callback_(bytes); }
+
+ private:
+  Write callback_;
 };
 
 }  // namespace skein

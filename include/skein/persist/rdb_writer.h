@@ -1,12 +1,10 @@
 // Writes a data set as an RDB file: of version 10, as Redis 7.0 does, unless the data needs a later one or
 // the reader an earlier one (the format is described in docs/internals/files.md).
 //
-// Knows no files and no processes: it walks a keyspace that nobody changes meanwhile, in
-// practice a forked child's.
+// It writes to a sink, and handles neither files nor threads.
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -18,10 +16,10 @@
 #include <skein/base/result.h>
 #include <skein/base/time.h>
 #include <skein/keyspace/database.h>
+#include <skein/persist/snapshot_format.h>
 
 namespace skein {
 
-class ByteSink;
 class Keyspace;
 
 // The facts that a file holds beside its keys.
@@ -71,10 +69,7 @@ struct RdbWriteOptions {
   bool with_keys = true;  // rdb-filter-only may leave out either
   bool with_functions = true;
   RdbAudience audience = {};
-  // Called after every thousand keys or so with how many are written; for a child's progress report.
-  std::function<void(std::uint64_t keys)> progress;
   std::span<const Slot> slots{};  // If there are any, only the keys of these cluster slots are written.
-  bool discards_values = false;   // Only for a forked child: see Entry::discard_value_pages.
 };
 
 // The version that all of this data set is written in.
@@ -83,5 +78,9 @@ struct RdbWriteOptions {
 // The first error of the sink ends it.
 [[nodiscard]] Result<void> write_rdb(const Keyspace& keyspace, const RdbFacts& facts,
                                      const RdbWriteOptions& options, ByteSink& sink);
+// Returns the format of a background snapshot that equals what write_rdb() would write now. `keys` is null
+// without `with_keys`. The caller selects the slots.
+[[nodiscard]] SnapshotFormat make_rdb_format(const Keyspace& keyspace, const RdbFacts& facts,
+                                             const RdbWriteOptions& options);
 
 }  // namespace skein

@@ -6,7 +6,7 @@
 //        +--- on_arrival: waits for its turn ----+--- on_arrival: joins, if it is a file and the
 //                                                     log still has all since its offset
 //
-// Knows replicas by number, no child process and no sockets: the owner starts what it is told and
+// Knows replicas by number, no snapshots and no sockets: the owner starts what it is told and
 // reports the end. A replica leaves the plan when its snapshot has been started.
 #pragma once
 
@@ -61,9 +61,9 @@ class FullSyncPlan {
     kWaitsBehindOther,    // the file under way has another content
     kWaitsBehindLog,      // what was written since the file's offset is no longer kept
   };
-  // `child`: some child process is under way, ours or not. `log_holds_start`: a reader may
+  // `is_busy`: some snapshot is under way, ours or not. `log_holds_start`: a reader may
   // begin where the snapshot under way did. One that joins is not kept here.
-  Arrival on_arrival(const Applicant& applicant, bool child, bool log_holds_start);
+  Arrival on_arrival(const Applicant& applicant, bool is_busy, bool log_holds_start);
   void on_left(Number number);
 
   struct Start {
@@ -71,9 +71,10 @@ class FullSyncPlan {
     SnapshotWish wish;
     std::vector<Number> who;  // in the order they came
   };
-  // The snapshot to begin now; nothing while a child is under way, nobody waits, or who waits
+  // The snapshot to begin now; nothing while another is under way, nobody waits, or who waits
   // is given time for others to come. Asked again after every event and now and then.
-  [[nodiscard]] std::optional<Start> next_start(MonoTime now, const FullSyncPolicy& policy, bool child) const;
+  [[nodiscard]] std::optional<Start> next_start(MonoTime now, const FullSyncPolicy& policy,
+                                                bool is_busy) const;
   // It has been begun, with the data as of `at`.
   void on_started(const Start& start, ReplOffset at);
   // It could not be begun: its applicants are gone.

@@ -1,6 +1,6 @@
 // How often snapshots for replicas may begin.
 //
-// Each is a fork of the whole process. Replicas that come back, and those that are added together, need a few
+// Each encodes the whole dataset. Replicas that come back, and those that are added together, need a few
 // in a row; who asks for a full sync and leaves, again and again, gets one a second, whoever it is and
 // however many they are.
 #pragma once

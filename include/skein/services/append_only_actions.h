@@ -14,9 +14,9 @@ struct AofStatus {
   bool on = false;
   bool rewrite_scheduled = false;
   bool rewrite_awaits_peer = false;
-  // True if a rewrite is in progress but has no child process: either the fork is waiting for an fsync, or
-  // the child has finished and the manifest is not updated yet.
-  bool is_rewriting_without_child = false;
+  // True if a rewrite is in progress but has no running snapshot: either its start is waiting for an fsync,
+  // or it has finished and the manifest is not updated yet.
+  bool is_rewriting_without_snapshot = false;
   std::uint64_t rewrites_failed_in_a_row = 0;
   std::string trouble;  // Why the AOF cannot be written, or empty if it can.
   std::uint64_t size = 0;

@@ -31,9 +31,9 @@ void setbit(Call& call) {
   if (!bit) return;
   if (*bit != 0 && *bit != 1) return call.reply.error(kInvalidBit);
   std::uint64_t before = 0;
-  const bool done = edit_bits(call, *offset / 8 + 1, [&](std::span<char> bytes, bool has_grown) {
+  const bool done = edit_bits(call, *offset / 8 + 1, [&](Entry& entry, bool has_grown) {
     const auto mask = static_cast<unsigned char>(0x80U >> (*offset % 8));
-    auto& byte = reinterpret_cast<unsigned char&>(bytes[*offset / 8]);
+    auto& byte = reinterpret_cast<unsigned char&>(entry.mutable_bytes(*offset / 8, 1)[*offset / 8]);
     before = (byte & mask) != 0 ? 1 : 0;
     byte = static_cast<unsigned char>(*bit != 0 ? byte | mask : byte & ~mask);
     return has_grown || before != static_cast<std::uint64_t>(*bit) ? 1U : 0U;

@@ -16,7 +16,7 @@ namespace skein {
 [[nodiscard]] std::optional<std::uint64_t> read_bit_offset(Call& call, std::size_t position,
                                                            unsigned width = 0);
 
-// Creates the string or grows it to at least `size` bytes, then calls `change(bytes, has_grown)`, which
+// Creates the string or grows it to at least `size` bytes, then calls `change(entry, has_grown)`, which
 // returns the number of changes it made. Replies with an error and returns false if the key has the wrong
 // type or there is not enough memory.
 template <typename Change>
@@ -30,7 +30,7 @@ bool edit_bits(Call& call, std::size_t size, Change&& change) {
     const bool has_grown = entry->size() < size;
     if (has_grown || entry->encoding() != Encoding::kRaw)
       entry = Entry::resize(entry, Encoding::kRaw, std::max(entry->size(), size));
-    return {entry, change(std::span(entry->mutable_bytes(), entry->size()), has_grown)};
+    return {entry, change(*entry, has_grown)};
   });
   return true;
 }

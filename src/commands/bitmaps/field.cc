@@ -5,6 +5,7 @@
 #include <vector>
 
 #include <skein/base/text.h>
+#include <skein/keyspace/packed_entry.h>
 #include <skein/keyspace/values/bits.h>
 
 namespace skein {
@@ -110,8 +111,8 @@ void reply_bitfield(Call& call, const FieldStep& step, std::string_view bytes) {
 }
 
 // Executes one SET or INCRBY operation and writes its reply. Returns whether the field's value changed.
-bool write_bitfield(Call& call, const FieldStep& step, std::span<char> bytes) {
-  const std::string_view old{bytes.data(), bytes.size()};
+bool write_bitfield(Call& call, const FieldStep& step, Entry& entry) {
+  const std::string_view old = packed_bytes(entry);
   const Int128 before = value_of(step.type, read_bits(old, step.offset, step.type.bits));
   // The operand of a SET on an unsigned field is read as unsigned.
   const Int128 operand = step.op == FieldOp::kWrite && !step.type.is_signed
@@ -124,7 +125,9 @@ bool write_bitfield(Call& call, const FieldStep& step, std::span<char> bytes) {
     return false;
   }
   call.reply.integer(static_cast<std::int64_t>(step.op == FieldOp::kWrite ? before : *after));
-  write_bits(bytes.data(), step.offset, step.type.bits, static_cast<std::uint64_t>(*after));
+  // The field can span nine bytes.
+  write_bits(entry.mutable_bytes(step.offset / 8, 9), step.offset, step.type.bits,
+             static_cast<std::uint64_t>(*after));
   return *after != before;
 }
 
@@ -162,13 +165,13 @@ void bitfield(Call& call, bool is_read_only) {
   }
   if (is_read_only) return call.reply.error("ERR BITFIELD_RO only supports the GET subcommand");
   std::size_t changes = 0;
-  edit_bits(call, (end + 7) / 8, [&](std::span<char> bytes, bool has_grown) {
+  edit_bits(call, (end + 7) / 8, [&](Entry& entry, bool has_grown) {
     call.reply.array(steps->size());
     for (const FieldStep& step : *steps) {
       if (step.op == FieldOp::kRead) {
-        reply_bitfield(call, step, {bytes.data(), bytes.size()});
+        reply_bitfield(call, step, packed_bytes(entry));
       } else {
-        changes += write_bitfield(call, step, bytes) || has_grown ? 1 : 0;
+        changes += write_bitfield(call, step, entry) || has_grown ? 1 : 0;
       }
     }
     return has_grown ? std::max<std::size_t>(changes, 1) : changes;

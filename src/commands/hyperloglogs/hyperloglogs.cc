@@ -121,13 +121,10 @@ void pfcount(Call& call) {
     estimate = hll::estimate(hll_bytes(*entry));
     if (!estimate) return call.reply.error(kCorruptHllError);
     // Cache the cardinality in the HyperLogLog's header. This counts as a write, so that replicas keep an
-    // identical value. While a child runs, the write would copy a page, so only the primary's stream makes
-    // it.
-    if (!call.keyspace.context().has_child || call.origin == CallOrigin::kPrimary) {
-      auto change = call.db().before_change(key, *entry);
-      hll::cache_estimate(change.entry()->mutable_bytes(), *estimate);
-      change.count(1, KeyEvent::kRecounted);
-    }
+    // identical value.
+    auto change = call.db().before_change(key, *entry);
+    hll::cache_estimate(change.entry()->mutable_bytes(), *estimate);
+    change.count(1, KeyEvent::kRecounted);
   }
   call.reply.integer(static_cast<std::int64_t>(*estimate));
 }

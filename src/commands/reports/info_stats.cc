@@ -38,23 +38,29 @@ void write_loading(const PersistenceFacts& facts, std::int64_t now, InfoText& to
                         : static_cast<std::int64_t>(static_cast<double>(elapsed) * remaining / (loaded + 1)));
 }
 
-void write_append_only(const PersistenceFacts& children, const AofStatus& facts, InfoText& to) {
+std::string_view describe_shortage(SnapshotShortage shortage) {
+  if (shortage == SnapshotShortage::kSlowsWrites) return "slowing writes. Raise the container's memory limit";
+  return shortage == SnapshotShortage::kStalled ? "cancelled after a stall. Check the disk or the peer"
+                                                : "cancelled. Raise the container's memory limit";
+}
+
+void write_append_only(const PersistenceFacts& snapshots, const AofStatus& facts, InfoText& to) {
   to.field("aof_enabled", facts.on, gauge("redis_aof_enabled"));
-  to.field("aof_rewrite_in_progress", children.rewriting || facts.is_rewriting_without_child,
+  to.field("aof_rewrite_in_progress", snapshots.rewriting || facts.is_rewriting_without_snapshot,
            gauge("redis_aof_rewrite_in_progress"));
   to.field("aof_rewrite_scheduled", facts.rewrite_scheduled, gauge("redis_aof_rewrite_scheduled"));
-  to.field("aof_last_rewrite_time_sec", children.last_rewrite_seconds,
+  to.field("aof_last_rewrite_time_sec", snapshots.last_rewrite_seconds,
            gauge("redis_aof_last_rewrite_duration_seconds"));
-  to.field("aof_current_rewrite_time_sec", children.rewriting_seconds,
+  to.field("aof_current_rewrite_time_sec", snapshots.rewriting_seconds,
            gauge("redis_aof_current_rewrite_duration_seconds"));
   to.status("aof_last_bgrewrite_status",
-            children.last_rewrite_ok && facts.rewrites_failed_in_a_row == 0 ? "ok" : "err",
+            snapshots.last_rewrite_ok && facts.rewrites_failed_in_a_row == 0 ? "ok" : "err",
             gauge("redis_aof_last_bgrewrite_status"));
-  to.field("aof_rewrites", children.rewrites);
+  to.field("aof_rewrites", snapshots.rewrites);
   to.field("aof_rewrites_consecutive_failures", facts.rewrites_failed_in_a_row);
   to.status("aof_last_write_status", facts.trouble.empty() ? "ok" : "err",
             gauge("redis_aof_last_write_status"));
-  to.field("aof_last_cow_size", children.last_rewrite_cow, gauge("redis_aof_last_cow_size_bytes"));
+  to.field("aof_last_cow_size", snapshots.last_rewrite_memory, gauge("redis_aof_last_cow_size_bytes"));
   to.zeros({"module_fork_in_progress", "module_fork_last_cow_size"});
   if (!facts.on) return;
   to.field("aof_current_size", facts.size, gauge("redis_aof_current_size_bytes"));
@@ -67,7 +73,7 @@ void write_append_only(const PersistenceFacts& children, const AofStatus& facts,
   to.field("aof_delayed_fsync", facts.delayed, counter("redis_aof_delayed_fsync"));
   to.field("aof_slow_syncs", facts.slow_syncs, counter("skein_aof_slow_syncs_total"));
   if (facts.rewrite_awaits_peer) to.field("aof_rewrite_awaits_peer", true);
-  if (children.save_awaits_peer) to.field("rdb_save_awaits_peer", true);
+  if (snapshots.save_awaits_peer) to.field("rdb_save_awaits_peer", true);
 }
 
 void write_event_loop(const InfoSource& from, InfoText& to) {
@@ -94,10 +100,10 @@ void write_persistence_section(const InfoSource& from, InfoText& to) {
   const PersistenceFacts facts = from.services.snapshots.persistence_facts();
   to.field("loading", facts.loading, gauge("redis_loading_dump_file"));
   to.field("async_loading", facts.loading_beside, gauge("redis_async_loading"));
-  to.field("current_cow_peak", facts.cow_peak);
-  to.field("current_cow_size", facts.cow_now);
-  to.field("current_cow_size_age", facts.cow_age_seconds);
-  to.decimals("current_fork_perc", facts.fork_percent);
+  to.field("current_cow_peak", facts.memory_peak);
+  to.field("current_cow_size", facts.memory_now);
+  to.field("current_cow_size_age", 0);
+  to.decimals("current_fork_perc", facts.percent_done);
   to.field("current_save_keys_processed", facts.keys_processed);
   to.field("current_save_keys_total", facts.keys_total);
   to.field("rdb_changes_since_last_save", from.keyspace.context().unsaved.count(),
@@ -111,7 +117,7 @@ void write_persistence_section(const InfoSource& from, InfoText& to) {
   to.field("rdb_current_bgsave_time_sec", facts.saving_seconds,
            gauge("redis_rdb_current_bgsave_duration_seconds"));
   to.field("rdb_saves", facts.saves, counter("redis_rdb_saves_total"));
-  to.field("rdb_last_cow_size", facts.last_cow, gauge("redis_rdb_last_cow_size_bytes"));
+  to.field("rdb_last_cow_size", facts.last_save_memory, gauge("redis_rdb_last_cow_size_bytes"));
   to.field("rdb_last_load_keys_expired", facts.last_load_expired, gauge("redis_rdb_last_load_expired_keys"));
   to.field("rdb_last_load_keys_loaded", facts.last_load_loaded, gauge("redis_rdb_last_load_loaded_keys"));
   const AofStatus append_only = from.services.append_only.aof_status();
@@ -138,7 +144,9 @@ void write_persistence_section(const InfoSource& from, InfoText& to) {
     }
   }
   write_append_only(facts, append_only, to);
-  if (facts.fork_seconds_left) to.field("current_fork_eta_seconds", *facts.fork_seconds_left);
+  if (facts.seconds_left) to.field("current_fork_eta_seconds", *facts.seconds_left);
+  if (facts.shortage != SnapshotShortage::kNone)
+    to.field("snapshot_memory_shortage", describe_shortage(facts.shortage));
   if (facts.loading || facts.loading_beside) write_loading(facts, from.now.wall.value / 1000, to);
 }
 
@@ -197,9 +205,9 @@ void write_stats_section(const InfoSource& from, InfoText& to) {
   to.field("pubsub_patterns", channels.count(ChannelKind::kPattern), gauge("redis_pubsub_patterns"));
   to.field("pubsubshard_channels", channels.count(ChannelKind::kShard), gauge("redis_pubsubshard_channels"));
   const PersistenceFacts persistence = from.services.snapshots.persistence_facts();
-  to.field("latest_fork_usec", persistence.last_fork_micros,
+  to.field("latest_fork_usec", persistence.last_start_micros,
            gauge("redis_latest_fork_seconds", Metric::Unit::kMicroseconds));
-  to.field("total_forks", persistence.forks);
+  to.field("total_forks", persistence.started);
   to.field("migrate_cached_sockets", facts.migrate_cached_sockets,
            gauge("redis_migrate_cached_sockets_total"));
   to.zeros({"slave_expires_tracked_keys"});

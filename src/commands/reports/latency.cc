@@ -134,8 +134,6 @@ void latency_doctor(Call& call) {
   if (has("command") || has("fast-command"))
     report +=
         "- SLOWLOG GET lists the slow commands. Split commands that process many elements into smaller ones.\n";
-  if (has("fork"))
-    report += "- Fork time grows with memory use. Take snapshots on a replica, or use smaller nodes.\n";
   if (has("expire-cycle")) report += "- Many keys expire at once. Add random jitter to their TTLs.\n";
   call.reply.verbatim("txt", report);
 }

@@ -13,10 +13,10 @@ namespace {
 constexpr std::string_view kFailed = "ERR";
 constexpr std::string_view kUnderWay = "ERR Background save already in progress";
 
-// The one child may also be writing the append-only file's base.
+// The one snapshot may also be writing the append-only file's base.
 bool is_save_under_way(SnapshotActions& snapshots) {
-  snapshots.end_stalled_child();
-  return snapshots.has_child() && !snapshots.persistence_facts().rewriting;
+  snapshots.end_stalled_snapshot();
+  return snapshots.is_running() && !snapshots.persistence_facts().rewriting;
 }
 
 void save(Call& call) {
@@ -63,10 +63,10 @@ void bgsave(Call& call) {
   SnapshotActions& snapshots = services_of(call).snapshots;
   if (is_save_under_way(snapshots)) {
     call.reply.error(kUnderWay);
-  } else if (call.origin == CallOrigin::kNested || (snapshots.has_child() && call.size() == 2)) {
+  } else if (call.origin == CallOrigin::kNested || (snapshots.is_running() && call.size() == 2)) {
     snapshots.schedule_save();
     call.reply.status("Background saving scheduled");
-  } else if (snapshots.has_child()) {
+  } else if (snapshots.is_running()) {
     call.reply.error(
         "ERR Another child process is active (AOF?): can't BGSAVE right now. Use BGSAVE SCHEDULE in order to "
         "schedule a BGSAVE whenever possible.");
@@ -90,7 +90,7 @@ constexpr HistoryEntry kBgsaveHistory[] = {
 };
 constexpr CommandSpec kBgsave{
     .name = "BGSAVE",
-    .summary = "Writes an RDB snapshot in a child process.",
+    .summary = "Writes an RDB snapshot in the background.",
     .complexity = "O(1)",
     .since = "1.0.0",
     .group = Group::kServer,
@@ -116,7 +116,7 @@ void bgrewriteaof(Call& call) {
 
 constexpr CommandSpec kBgrewriteaof{
     .name = "BGREWRITEAOF",
-    .summary = "Rewrites the AOF in a child process to compact it.",
+    .summary = "Rewrites the AOF in the background to compact it.",
     .complexity = "O(1)",
     .since = "1.0.0",
     .group = Group::kServer,

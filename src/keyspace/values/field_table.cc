@@ -1,9 +1,13 @@
 #include <skein/keyspace/values/field_table.h>
 
+#include <algorithm>
 #include <array>
 #include <cstring>
+#include <vector>
 
 #include <skein/base/hash.h>
+#include <skein/keyspace/table/prefetch_queue.h>
+#include <skein/keyspace/values/frozen_value.h>
 
 namespace skein {
 
@@ -28,6 +32,10 @@ class FieldTable::Record {
     const Sizes sizes = read_sizes();
     const char* at = body() + sizes.lengths;
     return {{at, sizes.name}, {at + sizes.name, sizes.value}, expires_ != 0};
+  }
+  [[nodiscard]] ValuePart part() const {
+    const Field own = field();
+    return {.name = own.name, .bytes = own.value, .expiry = own.expiry()};
   }
   [[nodiscard]] std::size_t allocated() const { return allocation_size(read_sizes().total(expires_ != 0)); }
   // Overwrites the value in place. Returns false if the record has a TTL, or if the width of its lengths or
@@ -90,6 +98,80 @@ class FieldTable::Record {
   std::uint8_t expires_ : 1;
 };
 
+// The unread fields are the table's pending records, and those that have left the table while pending.
+class FieldTable::Frozen final : public FrozenValue {
+ public:
+  Frozen(FieldTable& fields, std::size_t& total)
+      : FrozenValue(&fields, total), table_(fields.table_), pending_(fields.size()) {
+    table_.mark_pending();
+  }
+  ~Frozen() override {
+    for (Record* const record : saved_) Record::destroy(record);
+  }
+
+  [[nodiscard]] bool is_read() const override { return pending_ == 0 && saved_.empty(); }
+  [[nodiscard]] bool may_thaw() const override { return pending_ == 0; }
+
+  void read_some(std::size_t range_bytes, VisitPart visit) override {
+    if (!saved_.empty()) {
+      Record* const record = saved_.back();
+      saved_.pop_back();
+      visit(record->part());
+      count_freed(record->allocated());
+      return Record::destroy(record);
+    }
+    // Several buckets at once overlap their cache misses, but large fields would make that step too long.
+    const std::size_t buckets = last_bytes_ < range_bytes / 2 ? buckets_ + 1 : buckets_ / 2;
+    buckets_ = std::clamp<std::size_t>(buckets, 1, kMaxBuckets);
+    last_bytes_ = 0;
+    const auto take = [&](const auto& add) {
+      for (std::size_t i = 0; i < buckets_ && pending_ > 0; ++i) {
+        cursor_ = table_.take_pending_in(cursor_, [&](const Record& record) {
+          --pending_;
+          add(record);
+        });
+      }
+    };
+    visit_prefetched<const Record>(take, [&](const Record& record) {
+      const ValuePart part = record.part();
+      last_bytes_ += part.name.size() + part.bytes.size();
+      visit(part);
+    });
+  }
+
+  void save(Record* record) {
+    --pending_;
+    count_kept(record->allocated());
+    saved_.push_back(record);
+  }
+
+ private:
+  static constexpr std::size_t kMaxBuckets = 32;
+
+  BucketTable<Record>& table_;
+  std::size_t pending_;
+  std::uint32_t cursor_ = 0;
+  std::size_t buckets_ = 0;
+  std::size_t last_bytes_ = 0;
+  std::vector<Record*> saved_;
+};
+
+std::unique_ptr<FrozenValue> FieldTable::freeze(std::size_t& memory) {
+  return std::make_unique<Frozen>(*this, memory);
+}
+
+void FieldTable::visit_parts(VisitPart visit) const {
+  table_.walk([&](const Record& record) { visit(record.part()); });
+}
+
+void FieldTable::discard(Record* record, bool was_pending) {
+  bytes_ -= record->allocated();
+  untrack_expiry(*record);
+  if (was_pending) [[unlikely]]
+    return static_cast<Frozen*>(frozen())->save(record);
+  Record::destroy(record);
+}
+
 std::optional<UnixMillis> FieldTable::Field::expiry() const {
   if (!expires) return std::nullopt;
   std::int64_t time = 0;
@@ -139,16 +221,13 @@ bool FieldTable::fetch_part(std::span<const std::string_view> args, int step) co
 bool FieldTable::put(std::string_view name, std::string_view value, std::optional<UnixMillis> expiry) {
   const std::uint64_t hash = hash_key(name, seed_);
   const auto slot = table_.find(hash, [&](const Record& record) { return record.field().name == name; });
-  if (slot && !expiry && slot.get()->set_value(value)) return false;
+  if (slot && !expiry && !table_.is_pending(slot) && slot.get()->set_value(value)) return false;
   Record* record = Record::create(name, value, expiry);
   if (expiry) track_expiry(*record);
   bytes_ += record->allocated();
   if (slot) {
     Record* old = slot.get();
-    table_.replace(slot, record, !expiry);
-    bytes_ -= old->allocated();
-    untrack_expiry(*old);
-    Record::destroy(old);
+    discard(old, table_.replace(slot, record, !expiry));
     return false;
   }
   table_.insert(hash, record, !expiry,
@@ -161,10 +240,7 @@ bool FieldTable::erase(std::string_view name) {
   const auto slot = table_.find(hash, [&](const Record& record) { return record.field().name == name; });
   if (!slot) return false;
   Record* record = slot.get();
-  table_.erase(hash, record);
-  bytes_ -= record->allocated();
-  untrack_expiry(*record);
-  Record::destroy(record);
+  discard(record, table_.erase(hash, record));
   return true;
 }
 
@@ -230,12 +306,6 @@ std::unique_ptr<ValueObject> FieldTable::copy() const {
   other->reserve(size());
   each([&](const Field& field) { other->put(field.name, field.value, field.expiry()); });
   return other;
-}
-
-void FieldTable::discard_large_parts() const {
-  // A second pass over the fields pays only if a good share of them can be large.
-  if (bytes_ < kMinDiscardedBytes || bytes_ < size() * (kMinDiscardedBytes / 16)) return;
-  table_.for_each([](const Record& record) { discard_pages(&record, record.allocated()); });
 }
 
 std::size_t FieldTable::memory() const {

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <map>
 
 #include <liblzf/lzf.h>
 
 #include <skein/base/memory.h>
+#include <skein/keyspace/values/frozen_value.h>
 
 namespace skein {
 
@@ -17,14 +19,88 @@ namespace {
 constexpr std::size_t kMinCompressBytes = 48;
 constexpr std::size_t kMaxCompressBytes = 65536;
 
+using Decompressed = std::array<char, kMaxCompressBytes>;
+
+std::string_view decompress_into(Decompressed& space, std::string_view compressed) {
+  return {space.data(), lzf_decompress(compressed.data(), static_cast<unsigned>(compressed.size()),
+                                       space.data(), kMaxCompressBytes)};
+}
+
 }  // namespace
+
+// Reads the buffers by their original positions. Each is either saved here, or still in the list.
+class List::Frozen final : public FrozenValue {
+ public:
+  Frozen(List& list, std::size_t& total)
+      : FrozenValue(&list, total), buffers_(list.buffers_), end_(buffers_.size() + 1) {
+    for (std::size_t i = 0; i < buffers_.size(); ++i)
+      list.buffers_[i].position = static_cast<std::uint32_t>(i + 1);
+  }
+  ~Frozen() override {
+    for (const auto& [position, buffer] : saved_) release(buffer.memory, buffer.capacity);
+  }
+
+  [[nodiscard]] bool is_read() const override { return next_ == end_; }
+
+  void read_some(std::size_t /*range_bytes*/, VisitPart visit) override {
+    const auto saved = saved_.extract(next_);
+    if (const Buffer* const buffer = saved ? &saved.mapped() : find_next()) {
+      const Piece piece = piece_to_save(*buffer);
+      visit({.bytes = piece.elements, .count = piece.count});
+    }
+    ++next_;
+    if (!saved) return;
+    count_freed(saved.mapped().capacity);
+    release(saved.mapped().memory, saved.mapped().capacity);
+  }
+
+  [[nodiscard]] bool needs(const Buffer& buffer) const { return buffer.position >= next_; }
+  // Takes over the buffer's memory.
+  void save(const Buffer& buffer) {
+    count_kept(buffer.capacity);
+    saved_.emplace(buffer.position, buffer);
+  }
+
+ private:
+  // Searches outwards from the previous buffer, because edits shift the buffers in either direction.
+  const Buffer* find_next() {
+    for (std::size_t distance = 0; distance <= std::max(hint_, buffers_.size()); ++distance) {
+      for (const std::size_t i : {hint_ + distance, hint_ - distance}) {
+        if (i < buffers_.size() && buffers_[i].position == next_) return &buffers_[hint_ = i];
+      }
+    }
+    return nullptr;
+  }
+
+  const Ring<Buffer>& buffers_;
+  std::size_t end_;
+  std::size_t next_ = 1;
+  std::size_t hint_ = 0;
+  std::map<std::size_t, Buffer> saved_;
+};
+
+std::unique_ptr<FrozenValue> List::freeze(std::size_t& memory) {
+  return std::make_unique<Frozen>(*this, memory);
+}
+
+void List::visit_parts(VisitPart visit) const {
+  each_piece([&](const Piece& piece) { visit({.bytes = piece.elements, .count = piece.count}); });
+}
+
+List::Buffer& List::edit(std::size_t number) {
+  Buffer& buffer = buffers_[number];
+  if (auto* const reader = static_cast<Frozen*>(frozen()); reader != nullptr && reader->needs(buffer))
+      [[unlikely]] {
+    Buffer copy = buffer;
+    copy.memory = static_cast<char*>(std::memcpy(allocate(buffer.capacity), buffer.memory, buffer.end));
+    reader->save(copy);
+    buffer.position = 0;
+  }
+  return buffer;
+}
 
 List::~List() {
   for (std::size_t i = 0; i < buffers_.size(); ++i) release_memory(buffers_[i]);
-}
-
-void List::discard_large_parts() const {
-  for (std::size_t i = 0; i < buffers_.size(); ++i) discard_pages(buffers_[i].memory, buffers_[i].capacity);
 }
 
 bool List::defragment_step(DefragCursor& cursor, Relocator& relocator) {
@@ -52,7 +128,7 @@ void List::push_all(End end, std::span<const std::string_view> texts) {
     const bool is_new = buffers_.empty() || !has_room(to_head ? buffers_.front() : buffers_.back(), bytes);
     if (is_new) buffers_.insert(to_head ? 0 : buffers_.size(), {});
     const std::size_t number = to_head ? 0 : buffers_.size() - 1;
-    Buffer& buffer = buffers_[number];
+    Buffer& buffer = edit(number);
     std::size_t count = 1;
     for (++buffer.count; count < std::min(texts.size(), sizes.size()); ++count, ++buffer.count) {
       sizes[count] = packed::element_size(texts[count]);
@@ -78,7 +154,7 @@ void List::append(const Piece& piece) {
   if (piece.count == 0) return;
   if (!buffers_.empty() && has_room(buffers_.back(), piece.elements.size()) &&
       buffers_.back().count + piece.count <= limits_.elements) {
-    Buffer& last = buffers_.back();
+    Buffer& last = edit(buffers_.size() - 1);
     std::memcpy(open(buffers_.size() - 1, last.size(), piece.elements.size()), piece.elements.data(),
                 piece.elements.size());
     last.count += static_cast<std::uint32_t>(piece.count);
@@ -86,10 +162,7 @@ void List::append(const Piece& piece) {
     return;
   }
   if (piece.count > 1 && (piece.elements.size() > limits_.bytes || piece.count > limits_.elements)) {
-    packed::Element::Scratch scratch;
-    for (const char* at = piece.elements.data(); at != piece.elements.data() + piece.elements.size();
-         at += packed::size_at(at))
-      push(End::kTail, packed::read_element(at).bytes(scratch));
+    piece.each([&](std::string_view text) { push(End::kTail, text); });
     return;
   }
   buffers_.push_back(create(piece));
@@ -173,7 +246,7 @@ void List::erase(std::size_t index, std::size_t count) {
 }
 
 void List::erase_within(std::size_t buffer, std::size_t inner, std::size_t count) {
-  if (compressed_ > 0) decompress(buffers_[buffer]);
+  decompress(edit(buffer));
   const Piece all = piece(buffer);
   const std::string_view erased = all.range(inner, count);
   close(buffer, static_cast<std::size_t>(erased.data() - all.begin()), erased.size());
@@ -194,7 +267,7 @@ void List::erase_all(std::span<const std::size_t> indexes) {
       drop(buffer);
     } else if (here > 0) {
       const bool was_compressed = buffer.is_compressed();
-      decompress(buffer);
+      decompress(edit(at));
       const std::size_t size =
           erase_elements(buffer.memory + buffer.begin, piece(at), indexes.first(here), first);
       close(at, size, buffer.size() - size);
@@ -225,15 +298,20 @@ std::pair<std::size_t, std::size_t> List::locate(std::size_t index) const {
 }
 
 std::size_t List::seek_to_edit(std::size_t buffer, std::size_t inner) {
-  decompress(buffers_[buffer]);
+  decompress(edit(buffer));
   const Piece all = piece(buffer);
   return static_cast<std::size_t>(all.seek(inner) - all.begin());
 }
 
 std::string_view List::decompressed(const Buffer& buffer) {
-  thread_local const auto space = std::make_unique<std::array<char, kMaxCompressBytes>>();
-  const unsigned size = lzf_decompress(buffer.memory, buffer.end, space->data(), kMaxCompressBytes);
-  return {space->data(), size};
+  thread_local const auto space = std::make_unique<Decompressed>();
+  return decompress_into(*space, {buffer.memory, buffer.end});
+}
+
+List::Piece List::piece_to_save(const Buffer& buffer) {
+  if (!buffer.is_compressed()) return {buffer.view(), buffer.count};
+  thread_local const auto space = std::make_unique<Decompressed>();
+  return {decompress_into(*space, {buffer.memory, buffer.end}), buffer.count};
 }
 
 List::Buffer List::create(const Piece& piece) {
@@ -257,8 +335,12 @@ void List::reshape(Buffer& buffer, std::size_t capacity, std::size_t begin) {
     std::memmove(memory + begin, buffer.memory + buffer.begin, buffer.size());
     if (memory != buffer.memory) release_memory(buffer);
   }
-  buffer = {memory, static_cast<std::uint32_t>(begin), static_cast<std::uint32_t>(begin + buffer.size()),
-            static_cast<std::uint32_t>(capacity), buffer.count};
+  buffer = {memory,
+            static_cast<std::uint32_t>(begin),
+            static_cast<std::uint32_t>(begin + buffer.size()),
+            static_cast<std::uint32_t>(capacity),
+            buffer.count,
+            buffer.position};
 }
 
 // Size classes grow geometrically, so a buffer needs no spare capacity to grow in amortized constant time.
@@ -334,6 +416,7 @@ void List::compress(Buffer& buffer) {
   if (packed == 0) return;
   Buffer fresh = create({{space.data(), packed}, buffer.count});
   fresh.begin = Buffer::kCompressed;
+  fresh.position = buffer.position;
   release_memory(buffer);
   buffer = fresh;
   ++compressed_;
@@ -341,7 +424,8 @@ void List::compress(Buffer& buffer) {
 
 void List::decompress(Buffer& buffer) {
   if (!buffer.is_compressed()) return;
-  const Buffer fresh = create({decompressed(buffer), buffer.count});
+  Buffer fresh = create({decompressed(buffer), buffer.count});
+  fresh.position = buffer.position;
   release_memory(buffer);
   buffer = fresh;
   --compressed_;
@@ -368,7 +452,10 @@ void List::compress_middle(std::size_t changed) {
 void List::drop(const Buffer& buffer) {
   if (buffer.is_compressed()) --compressed_;
   size_ -= buffer.count;
-  release_memory(buffer);
+  auto* const reader = static_cast<Frozen*>(frozen());
+  if (reader == nullptr || !reader->needs(buffer)) return release_memory(buffer);
+  capacity_ -= buffer.capacity;
+  reader->save(buffer);
 }
 
 std::unique_ptr<ValueObject> List::copy() const {

@@ -123,7 +123,7 @@ ScoreTree::Position ScoreTree::append(double score, std::uint8_t tag, std::strin
   if (end == 0 || !leaf->fits(record.size())) return {};
   const double last = leaf->score(end - 1);
   if (score < last || (score == last && member < leaf->member(end - 1))) return {};
-  std::memcpy(leaf->insert(end, score, tag, record.size()), record.data(), record.size());
+  std::memcpy(edit(*leaf).insert(end, score, tag, record.size()), record.data(), record.size());
   for (ScoreNode* node = leaf->parent; node != nullptr; node = node->parent) ++node->sizes[node->count - 1];
   ++size_;
   return {leaf, end};
@@ -146,7 +146,8 @@ ScoreTree::Position ScoreTree::insert(double score, std::uint8_t tag, std::strin
       position = descend(key);
     }
   }
-  std::memcpy(position.leaf->insert(position.at, score, tag, record.size()), record.data(), record.size());
+  std::memcpy(edit(*position.leaf).insert(position.at, score, tag, record.size()), record.data(),
+              record.size());
   add_size(*position.leaf, 1);
   return position;
 }
@@ -161,7 +162,7 @@ ScoreLeaf* ScoreTree::enlarge_only_leaf() {
 }
 
 void ScoreTree::erase(Position first, unsigned count) {
-  first.leaf->erase(first.at, count);
+  edit(*first.leaf).erase(first.at, count);
   add_size(*first.leaf, -std::int64_t{count});
 }
 
@@ -188,8 +189,8 @@ void ScoreTree::redistribute(ScoreLeaf& left, ScoreLeaf& right, unsigned keep) {
   alignas(ScoreLeaf) char copies[2][ScoreLeaf::kBytes];
   std::memcpy(copies[0], &left, ScoreLeaf::kBytes);
   std::memcpy(copies[1], &right, ScoreLeaf::kBytes);
-  left.clear();
-  right.clear();
+  edit(left).clear();
+  edit(right).clear();
   const auto take = [&](ScoreLeaf& to, const ScoreLeaf& from, unsigned first, unsigned end) {
     to.append(from, first, end);
     for (unsigned i = first; to.id != from.id && i < end; ++i)
@@ -342,6 +343,7 @@ void ScoreTree::rebalance(ScoreLeaf* leaf) {
 }
 
 void ScoreTree::remove(ScoreLeaf* leaf) {
+  if (edit_observer_ != nullptr) edit_observer_->before_remove(*leaf);
   if (leaf->previous != nullptr) leaf->previous->next = leaf->next;
   if (leaf->next != nullptr) leaf->next->previous = leaf->previous;
   if (leaf == first_) first_ = leaf->next;

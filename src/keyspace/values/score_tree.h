@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -46,6 +47,13 @@ class ScoreTree {
     virtual void on_moved(std::string_view member, std::uint32_t from, std::uint32_t to) = 0;
   };
 
+  // An observer that is notified before a leaf's members or scores change, and before a leaf is removed.
+  struct EditObserver {
+    virtual ~EditObserver() = default;
+    virtual void before_edit(const ScoreLeaf& leaf) = 0;
+    virtual void before_remove(const ScoreLeaf& leaf) = 0;
+  };
+
   explicit ScoreTree(MoveObserver& observer) : observer_(&observer) {}
   ScoreTree(const ScoreTree&) = delete;
   ScoreTree& operator=(const ScoreTree&) = delete;
@@ -53,6 +61,18 @@ class ScoreTree {
 
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] ScoreLeaf* leaf(std::uint32_t id) const { return leaves_[id]; }
+  [[nodiscard]] std::size_t leaf_count() const { return leaf_count_; }
+  // All leaf IDs are below this.
+  [[nodiscard]] std::size_t leaf_ids() const { return leaves_.size(); }
+  [[nodiscard]] std::span<const std::uint32_t> unused_leaf_ids() const { return free_ids_; }
+
+  void set_edit_observer(EditObserver* observer) { edit_observer_ = observer; }
+  // Returns a leaf that is about to change. The tree's own functions call it themselves.
+  ScoreLeaf& edit(ScoreLeaf& leaf) {
+    if (edit_observer_ != nullptr) [[unlikely]]
+      edit_observer_->before_edit(leaf);
+    return leaf;
+  }
 
   // Inserts a (score, member) pair that is not in the tree yet. `record` comes from ScoreLeaf::write_record,
   // and the tree takes ownership of a long member's allocation.
@@ -135,6 +155,7 @@ class ScoreTree {
   void destroy_below(ScoreNode* node);
 
   MoveObserver* observer_;
+  EditObserver* edit_observer_ = nullptr;
   void* root_ = nullptr;  // A ScoreLeaf if level_ is 0, and otherwise a ScoreNode.
   std::uint16_t level_ = 0;
   ScoreLeaf* first_ = nullptr;

@@ -6,6 +6,7 @@
 
 #include <skein/base/hash.h>
 
+#include "frozen_score_tree.h"
 #include "member_index.h"
 #include "score_tree.h"
 
@@ -68,7 +69,7 @@ struct SortedSet::State final : ScoreTree::MoveObserver {
     };
     if (at.at > 0 && at.at + 1U < at.leaf->count && is_before(*at.leaf, at.at - 1, score, member) &&
         !is_before(*at.leaf, at.at + 1, score, member)) {
-      at.leaf->set_score(at.at, score);
+      tree.edit(*at.leaf).set_score(at.at, score);
       return;
     }
     // Insert the member with its new score before erasing the old record. Erasing first could leave an empty
@@ -100,6 +101,8 @@ struct SortedSet::State final : ScoreTree::MoveObserver {
 
   // Removes consecutive members of one leaf, given their hashes.
   void erase(std::span<const std::uint64_t> hashes, ScoreTree::Position first) {
+    // The long members are freed before the tree erases them.
+    tree.edit(*first.leaf);
     for (unsigned i = 0; i < hashes.size(); ++i) {
       const std::string_view record = first.leaf->record(first.at + i);
       long_bytes -= ScoreLeaf::long_size(record);
@@ -189,7 +192,9 @@ bool SortedSet::erase(std::string_view member) {
 
 void SortedSet::erase_ranks(std::size_t first, std::size_t count) {
   if (first == 0 && count >= size()) {
-    state_ = std::make_unique<State>(state_->seed);
+    auto old = std::make_unique<SortedSet>(state_->seed);
+    state_.swap(old->state_);
+    if (frozen() != nullptr) static_cast<FrozenScoreTree*>(frozen())->inherit_tree(std::move(old));
     return;
   }
   std::array<std::uint64_t, ScoreLeaf::kCountBound> hashes;
@@ -228,6 +233,14 @@ std::unique_ptr<ValueObject> SortedSet::copy() const {
     other->add_new({members.data(), leaf->count});
   }
   return other;
+}
+
+void SortedSet::visit_parts(VisitPart visit) const {
+  walk(0, size(), false, [&](const ScoredMember& one) { visit({.name = one.member, .score = one.score}); });
+}
+
+std::unique_ptr<FrozenValue> SortedSet::freeze(std::size_t& memory) {
+  return std::make_unique<FrozenScoreTree>(*this, state_->tree, memory);
 }
 
 bool SortedSet::defragment_step(DefragCursor& cursor, Relocator& relocator) {

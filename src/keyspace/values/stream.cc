@@ -5,6 +5,8 @@
 
 #include <skein/base/memory.h>
 
+#include "frozen_stream.h"
+
 namespace skein {
 
 using packed::Listpack;
@@ -101,7 +103,7 @@ bool is_in_second_half(StreamId id, StreamId first, StreamId last) {
 
 }  // namespace
 
-Stream::Cursor::Cursor(const Node& node) : list_(node.bytes()), first_(node.first) {
+Stream::Cursor::Cursor(StreamId first, std::string_view listpack) : list_(listpack), first_(first) {
   const std::size_t fields = list_.next(list_.next(list_.begin()));
   master_pairs_ = static_cast<std::size_t>(list_.at(fields).number);
   master_fields_ = begin_ = list_.next(fields);
@@ -314,6 +316,7 @@ void Stream::append(StreamId id, std::span<const std::string_view> pairs, const 
 }
 
 void Stream::push_node(StreamId first, std::string bytes) {
+  if (frozen() != nullptr) static_cast<Frozen*>(frozen())->on_node_added(first);
   Node::pack_last_nodes(nodes_, node_memory_);
   Node node(first, std::move(bytes));
   if (!nodes_.empty()) node.rank = nodes_.back().rank + live_of(Listpack(nodes_.back().bytes()));
@@ -324,11 +327,25 @@ void Stream::push_node(StreamId first, std::string bytes) {
 void Stream::drop(std::size_t node) {
   node_memory_ -= nodes_[node].memory();
   size_ -= live_of(Listpack(nodes_[node].bytes()));
+  if (auto* const reader = static_cast<Frozen*>(frozen()); reader != nullptr && reader->needs(nodes_[node]))
+    reader->save(std::move(nodes_[node]));
   nodes_.erase(nodes_.begin() + static_cast<std::ptrdiff_t>(node));
   if (node != 0) return;
   if (nodes_.empty()) erased_rank_ = 0;
   first_position_ = 0;
   update_first_id();
+}
+
+void Stream::save_for_snapshot(const Node& node) {
+  if (auto& reader = *static_cast<Frozen*>(frozen()); reader.needs(node)) reader.save(node);
+}
+
+void Stream::visit_parts(VisitPart visit) const {
+  each_node([&](StreamId first, std::string_view bytes) { visit({.bytes = bytes, .first_id = first}); });
+}
+
+std::unique_ptr<FrozenValue> Stream::freeze(std::size_t& memory) {
+  return std::make_unique<Frozen>(*this, memory);
 }
 
 void Stream::mark_deleted(std::size_t node, std::size_t offset) {

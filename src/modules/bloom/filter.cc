@@ -5,6 +5,8 @@
 #include <cstring>
 #include <utility>
 
+#include <skein/keyspace/values/frozen_bytes.h>
+
 namespace skein::bloom {
 
 namespace {
@@ -99,9 +101,7 @@ bool Layer::contains(ItemHash hash) const {
   return all_set != 0;
 }
 
-bool Layer::add(ItemHash hash) {
-  // Look first, because writing to a page would copy it while a snapshot's child process runs.
-  if (contains(hash)) return false;
+void Layer::add(ItemHash hash) {
   BitNumbers numbers{hash, info_.bits, reciprocal_};
   std::uint8_t* const bytes = bitmap_;
   for (std::uint64_t left = info_.hashes; left > 0; --left) {
@@ -109,7 +109,14 @@ bool Layer::add(ItemHash hash) {
     bytes[bit / 8] |= static_cast<std::uint8_t>(1U << bit % 8);
   }
   ++info_.items;
-  return true;
+}
+
+void Layer::each_offset(ItemHash hash, FunctionRef<void(std::size_t)> visit) const {
+  BitNumbers numbers{hash, info_.bits, reciprocal_};
+  for (std::uint64_t left = info_.hashes; left > 0; --left) {
+    if (const std::uint64_t bit = numbers.next(); (unsigned{bitmap_[bit / 8]} >> bit % 8 & 1) == 0)
+      visit(bit / 8);
+  }
 }
 
 void Layer::prefetch(ItemHash hash, std::uint64_t bits) const {
@@ -118,7 +125,7 @@ void Layer::prefetch(ItemHash hash, std::uint64_t bits) const {
     __builtin_prefetch(bitmap_ + numbers.next() / 8);
 }
 
-std::uint64_t Filter::total(std::uint64_t LayerInfo::*member) const {
+std::uint64_t Filter::total(std::uint64_t LayerInfo::* member) const {
   std::uint64_t sum = 0;
   for (const Layer& layer : layers_) sum += layer.info().*member;
   return sum;
@@ -127,10 +134,29 @@ std::uint64_t Filter::total(std::uint64_t LayerInfo::*member) const {
 bool Filter::contains(ItemHash hash) const { return any_contains(layers_, hash); }
 
 Filter::Added Filter::add(ItemHash hash) {
+  if (contains(hash)) return Added::kPresent;
   Layer& last = layers_.back();
-  if (last.info().items >= last.info().capacity) return contains(hash) ? Added::kPresent : Added::kNeedsLayer;
-  return !any_contains(layers().first(layers_.size() - 1), hash) && last.add(hash) ? Added::kNew
-                                                                                   : Added::kPresent;
+  if (last.info().items >= last.info().capacity) return Added::kNeedsLayer;
+  if (auto* const reader = static_cast<FrozenBytes*>(frozen())) [[unlikely]]
+    last.each_offset(hash, [&](std::size_t offset) { reader->before_write(layers_.size() - 1, offset, 1); });
+  last.add(hash);
+  return Added::kNew;
+}
+
+void Filter::write(std::size_t layer, std::size_t offset, std::string_view bytes) {
+  if (frozen() != nullptr) static_cast<FrozenBytes*>(frozen())->before_write(layer, offset, bytes.size());
+  layers_[layer].write(offset, bytes);
+}
+
+void Filter::visit_parts(VisitPart visit) const {
+  for (const Layer& layer : layers_) visit({.bytes = layer.bitmap(), .count = layer.bitmap().size()});
+}
+
+std::unique_ptr<FrozenValue> Filter::freeze(std::size_t& memory) {
+  std::vector<std::string_view> bitmaps;
+  bitmaps.reserve(layers_.size());
+  for (const Layer& layer : layers_) bitmaps.push_back(layer.bitmap());
+  return std::make_unique<FrozenBytes>(this, bitmaps, memory);
 }
 
 std::optional<LayerInfo> Filter::plan_next_layer() const {

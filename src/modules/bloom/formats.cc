@@ -70,7 +70,7 @@ void save_filter(const Entry& entry, ModuleWriter& out) {
     out.real(info.bits_per_item);
     out.number(info.bits);
     out.number(0);
-    out.string(layer.bitmap());
+    out.array(layer.bitmap());
     out.number(info.items);
   }
 }
@@ -156,17 +156,20 @@ std::unique_ptr<ModuleLoader> make_filter_loader(unsigned version, const ValueRu
   return version == kFormatVersion ? std::make_unique<FilterLoader>() : nullptr;
 }
 
-void write_filter_commands(const Entry& entry, const EmitCommand& emit) {
+void write_filter_header(const Entry& entry, const EmitCommand& emit) {
+  emit({"BF.LOADCHUNK", entry.key(), Digits(kHeaderCursor), encode_header(filter_of(entry))});
+}
+
+std::size_t count_bitmap_bytes(const Entry& entry) { return filter_of(entry).total(&LayerInfo::bytes); }
+
+void write_bitmap_range(std::string_view key, std::size_t offset, std::string_view bytes,
+                        const EmitCommand& emit) {
   constexpr std::size_t kBytesPerCommand = std::size_t{256} << 10;
-  const Filter& filter = filter_of(entry);
-  std::int64_t cursor = kHeaderCursor;
-  emit({"BF.LOADCHUNK", entry.key(), Digits(cursor), encode_header(filter)});
-  for (;;) {
-    const std::string_view chunk = read_chunk(filter, cursor, kBytesPerCommand);
-    if (chunk.empty()) return;
-    cursor += static_cast<std::int64_t>(chunk.size());
+  for (std::size_t at = 0; at < bytes.size(); at += kBytesPerCommand) {
+    const std::string_view chunk = bytes.substr(at, kBytesPerCommand);
+    const std::int64_t cursor = kHeaderCursor + static_cast<std::int64_t>(offset + at + chunk.size());
     if (chunk.find_first_not_of('\0') != std::string_view::npos)
-      emit({"BF.LOADCHUNK", entry.key(), Digits(cursor), chunk});
+      emit({"BF.LOADCHUNK", key, Digits(cursor), chunk});
   }
 }
 
@@ -224,7 +227,7 @@ bool write_chunk(Filter& filter, std::int64_t cursor, std::string_view bytes) {
   if (bytes.empty() || cursor < kHeaderCursor) return false;
   const auto at = position_after(filter, cursor - static_cast<std::int64_t>(bytes.size()));
   if (!at || bytes.size() > filter.layers()[at->layer].info().bytes - at->offset) return false;
-  filter.layers()[at->layer].write(at->offset, bytes);
+  filter.write(at->layer, at->offset, bytes);
   return true;
 }
 
@@ -234,7 +237,9 @@ const skein::ModuleType& skein::bloom_module_type() {
   static constexpr ModuleType kBloomModuleType{.version = bloom::kFormatVersion,
                                                .save = bloom::save_filter,
                                                .make_loader = bloom::make_filter_loader,
-                                               .write_commands = bloom::write_filter_commands,
-                                               .digest = bloom::digest_filter};
+                                               .write_commands = bloom::write_filter_header,
+                                               .digest = bloom::digest_filter,
+                                               .array_bytes = bloom::count_bitmap_bytes,
+                                               .write_range = bloom::write_bitmap_range};
   return kBloomModuleType;
 }

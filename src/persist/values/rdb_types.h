@@ -7,6 +7,7 @@
 
 #include <memory>
 #include <string_view>
+#include <utility>
 
 #include <skein/keyspace/entry.h>
 
@@ -36,6 +37,13 @@ inline constexpr std::size_t kTypeBytes = 37;
 // The type byte that a value is written with, and the value behind it.
 [[nodiscard]] std::uint8_t type_of(const Entry& entry);
 void encode_value(Encoder& encoder, const Entry& entry);
+
+// Writes the number of elements, and then the value's parts, which must have that many.
+template <typename Write>
+void write_elements(Encoder& encoder, const Entry& entry, std::size_t count, Write write) {
+  encoder.length(count);
+  write_parts(encoder.deferral(), entry, count, std::move(write));
+}
 
 // value_string.cc
 [[nodiscard]] const char* make_string(const ValueTarget& target, const PartValue& string, Made& into);

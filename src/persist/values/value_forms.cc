@@ -19,32 +19,27 @@ void write_hash_of_redis(Encoder& encoder, const Entry& entry) {
   const HashView hash(entry);
   const std::int64_t earliest = hash.earliest_expiry().value;
   encoder.little_endian(earliest);
-  encoder.length(hash.size());
-  hash.each_with_expiry(
-      [&](std::string_view field, std::string_view value, std::optional<UnixMillis> expiry) {
-        encoder.length(expiry ? static_cast<std::uint64_t>(expiry->value - earliest + 1) : 0);
-        encoder.string(field);
-        encoder.string(value);
-      });
+  write_elements(encoder, entry, hash.size(), [&encoder, earliest](const ValuePart& field) {
+    encoder.length(field.expiry ? static_cast<std::uint64_t>(field.expiry->value - earliest + 1) : 0);
+    encoder.string(field.name);
+    encoder.string(field.bytes);
+  });
 }
 
 // Writes a hash with field TTLs in Valkey's format: each value is followed by its expiry time, or by -1 if it
 // has none.
 void write_hash_of_valkey(Encoder& encoder, const Entry& entry) {
-  const HashView hash(entry);
-  encoder.length(hash.size());
-  hash.each_with_expiry(
-      [&](std::string_view field, std::string_view value, std::optional<UnixMillis> expiry) {
-        encoder.string(field);
-        encoder.string(value);
-        encoder.little_endian(expiry ? expiry->value : std::int64_t{-1});
-      });
+  write_elements(encoder, entry, HashView(entry).size(), [&encoder](const ValuePart& field) {
+    encoder.string(field.name);
+    encoder.string(field.bytes);
+    encoder.little_endian(field.expiry ? field.expiry->value : std::int64_t{-1});
+  });
 }
 
 void write_plain_list(Encoder& encoder, const Entry& entry) {
-  const ListView list(entry);
-  encoder.length(list.size());
-  list.each([&](std::string_view element) { encoder.string(element); });
+  write_elements(encoder, entry, ListView(entry).size(), [&encoder](const ValuePart& piece) {
+    ListPiece{piece.bytes, piece.count}.each([&](std::string_view element) { encoder.string(element); });
+  });
 }
 
 struct VersionedWriter {

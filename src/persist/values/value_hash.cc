@@ -82,11 +82,9 @@ const char* make_hash_of_zipmap(const ValueTarget& target, const PartValue& zipm
 }
 
 void write_hash(Encoder& encoder, const Entry& entry) {
-  const HashView hash(entry);
-  encoder.length(hash.size());
-  hash.each([&](std::string_view field, std::string_view value) {
-    encoder.string(field);
-    encoder.string(value);
+  write_elements(encoder, entry, HashView(entry).size(), [&encoder](const ValuePart& field) {
+    encoder.string(field.name);
+    encoder.string(field.bytes);
   });
 }
 

@@ -123,18 +123,23 @@ void write_list(Encoder& encoder, const Entry& entry) {
     encoder.length(1);
     return write_piece(encoder, packed_bytes(entry));
   }
-  std::size_t nodes = 0;
-  const auto count = [&](const auto&) { ++nodes; };
-  list->each_piece([&](const List::Piece& piece) { split_into_nodes(piece, count, count); });
+  std::size_t nodes = list->pieces();
+  list->each_piece_above(packed::kShortestAmbiguousText, [&](const List::Piece& piece) {
+    const auto count = [&](const auto&) { ++nodes; };
+    split_into_nodes(piece, count, count);
+    --nodes;
+  });
   encoder.length(nodes);
-  const auto write_run = [&](const List::Piece& run) {
-    write_piece(encoder, packed::make_listpack(run.elements, run.count));
-  };
-  const auto write_plain = [&](std::string_view element) {
-    encoder.length(static_cast<std::uint64_t>(Piece::kPlain));
-    encoder.string(element);
-  };
-  list->each_piece([&](const List::Piece& piece) { split_into_nodes(piece, write_run, write_plain); });
+  write_parts(encoder.deferral(), entry, list->size(), [&encoder](const ValuePart& piece) {
+    const auto write_run = [&](const List::Piece& run) {
+      write_piece(encoder, packed::make_listpack(run.elements, run.count));
+    };
+    const auto write_plain = [&](std::string_view element) {
+      encoder.length(static_cast<std::uint64_t>(Piece::kPlain));
+      encoder.string(element);
+    };
+    split_into_nodes({piece.bytes, piece.count}, write_run, write_plain);
+  });
 }
 
 }  // namespace skein::rdb

@@ -29,6 +29,10 @@ class ModuleItemWriter final : public ModuleWriter {
     encoder_.length(kStringItem);
     encoder_.string(bytes);
   }
+  void array(std::string_view bytes) override {
+    encoder_.length(kStringItem);
+    encoder_.array(bytes);
+  }
 
  private:
   Encoder& encoder_;

@@ -93,9 +93,8 @@ const char* make_set_of_listpack(const ValueTarget& target, const PartValue& lis
 }
 
 void write_set(Encoder& encoder, const Entry& entry) {
-  const SetView set(entry);
-  encoder.length(set.size());
-  set.each([&](std::string_view member) { encoder.string(member); });
+  write_elements(encoder, entry, SetView(entry).size(),
+                 [&encoder](const ValuePart& member) { encoder.string(member.name); });
 }
 
 }  // namespace skein::rdb

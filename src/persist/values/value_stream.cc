@@ -4,6 +4,7 @@
 
 #include <skein/keyspace/stream_entry.h>
 
+#include "rdb_types.h"
 #include "value_stream.h"
 
 namespace skein::rdb {
@@ -193,13 +194,14 @@ void write_group(Encoder& encoder, std::string_view name, const StreamGroup& gro
   }
 }
 
-void write_parts(Encoder& encoder, const Stream& stream, std::uint8_t type) {
-  encoder.length(stream.nodes());
-  std::string storage;
-  stream.each_node([&](StreamId first, std::string_view bytes) {
-    encoder.string(id_bytes(first));
-    encoder.string(encoder.backlen() == BacklenForm::kMinimal ? packed::with_minimal_backlens(bytes, storage)
-                                                              : bytes);
+void write_stream_as(Encoder& encoder, const Entry& entry, std::uint8_t type) {
+  const Stream& stream = stream_of(entry);
+  write_elements(encoder, entry, stream.nodes(), [&encoder](const ValuePart& node) {
+    std::string storage;
+    encoder.string(id_bytes(node.first_id));
+    encoder.string(encoder.backlen() == BacklenForm::kMinimal
+                       ? packed::with_minimal_backlens(node.bytes, storage)
+                       : node.bytes);
   });
   for (const std::uint64_t number : {std::uint64_t{stream.size()}, stream.last_id().ms, stream.last_id().seq})
     encoder.length(number);
@@ -225,14 +227,12 @@ template std::unique_ptr<ValueBuilder> make_stream_builder<kStreamByteSince72>()
 template std::unique_ptr<ValueBuilder> make_stream_builder<kStreamByteSince86>();
 template std::unique_ptr<ValueBuilder> make_stream_builder<kStreamByteSince88>();
 
-void write_stream(Encoder& encoder, const Entry& entry) {
-  write_parts(encoder, stream_of(entry), kStreamByte);
-}
+void write_stream(Encoder& encoder, const Entry& entry) { write_stream_as(encoder, entry, kStreamByte); }
 void write_stream_since_72(Encoder& encoder, const Entry& entry) {
-  write_parts(encoder, stream_of(entry), kStreamByteSince72);
+  write_stream_as(encoder, entry, kStreamByteSince72);
 }
 void write_stream_before_7(Encoder& encoder, const Entry& entry) {
-  write_parts(encoder, stream_of(entry), kStreamByteBefore7);
+  write_stream_as(encoder, entry, kStreamByteBefore7);
 }
 
 }  // namespace skein::rdb

@@ -18,7 +18,7 @@ void write_string(Encoder& encoder, const Entry& entry) {
     return;
   }
   Entry::Scratch scratch;
-  encoder.string(entry.bytes(scratch));
+  encoder.array(entry.bytes(scratch));
 }
 
 void write_packed(Encoder& encoder, const Entry& entry) {

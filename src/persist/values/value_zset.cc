@@ -108,11 +108,9 @@ const char* make_zset_of_ziplist(const ValueTarget& target, const PartValue& zip
 }
 
 void write_zset(Encoder& encoder, const Entry& entry) {
-  const ZsetView set(entry);
-  encoder.length(set.size());
-  set.each([&](std::string_view member, double score) {
-    encoder.string(member);
-    encoder.little_endian(score);
+  write_elements(encoder, entry, ZsetView(entry).size(), [&encoder](const ValuePart& member) {
+    encoder.string(member.name);
+    encoder.little_endian(member.score);
   });
 }
 

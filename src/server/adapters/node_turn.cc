@@ -21,10 +21,13 @@ class NodeTurn final : public Adapter<Turn> {
     node_->keyspace.context().caller = 0;
     node_->lease.update_gate(node_->facts.now.mono);
     node_->read_lease.on_turn(node_->facts.now.mono);
-    node_->memory_limit.hold();
+    begin_batch();
   }
 
-  void begin_batch() override { node_->memory_limit.hold(); }
+  void begin_batch() override {
+    node_->snapshots.guard_memory();
+    node_->memory_limit.hold();
+  }
 
   void end() override {
     if (node_->role.is_on_bus()) node_->role.cluster().on_end_of_turn();

@@ -33,8 +33,7 @@ void Components::add_periodic_tasks() {
   });
   cron.add(kEverySecond, [this](MonoTime) {
     reap_orphans([this](pid_t child) {
-      return snapshots.is_child(child) || debug_forks.is_child(child) ||
-             (sentinel != nullptr && sentinel->runs_script(child));
+      return debug_forks.is_child(child) || (sentinel != nullptr && sentinel->runs_script(child));
     });
   });
 

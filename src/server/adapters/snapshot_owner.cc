@@ -41,9 +41,16 @@ class SnapshotAdapter final : public Adapter<Snapshots::Owner> {
     if (file.is_open()) node_->jobs.submit([descriptor = file.release()] { ::close(descriptor); });
   }
 
-  void on_forked(pid_t child, microseconds took) override {
-    node_->stats.events.add("fork", took, node_->facts.now.wall);
-    node_->tuning.tune_child(child, node_->snapshots.persistence_facts().rewriting);
+  [[nodiscard]] MonoTime last_turn() const override { return node_->facts.now.mono; }
+
+  void pause_writes(bool on) override {
+    node_->gatekeeper.pause_writes(GateCause::kSnapshotMemory, on);
+    if (!on) node_->replication.resume_primary_stream();
+  }
+
+  void free_later(std::vector<DetachedTables> tables) override {
+    node_->lazy_free.free_tables(std::move(tables));
+    if (!node_->keyspace.context().owed.discarded.empty()) node_->lazy_free.free_discarded();
   }
 };
 

@@ -156,7 +156,7 @@ void AppendOnly::flush_if_due(MonoTime now) {
   const Parts& parts = state_->parts;
   if (state_->is_on())
     state_->files.stream().on_cron(now,
-                                   !parts.config->no_appendfsync_on_rewrite || !parts.snapshots.has_child());
+                                   !parts.config->no_appendfsync_on_rewrite || !parts.snapshots.is_running());
 }
 
 void AppendOnly::on_cron(MonoTime now) {
@@ -167,9 +167,9 @@ void AppendOnly::on_cron(MonoTime now) {
 
 AppendOnly::Rewrite AppendOnly::rewrite(bool later) {
   using Verdict = append_only::RewriteReply::Verdict;
-  const bool child_writes_base = state_->parts.snapshots.persistence_facts().rewriting;
+  const bool is_writing_base = state_->parts.snapshots.persistence_facts().rewriting;
   RewriteRunner& rewriting = state_->rewriting;
-  switch (rewriting.run(state_->machine().ask_rewrite(later, child_writes_base, rewriting.facts())).verdict) {
+  switch (rewriting.run(state_->machine().ask_rewrite(later, is_writing_base, rewriting.facts())).verdict) {
     case Verdict::kDone: return Rewrite::kStarted;
     case Verdict::kScheduled: return Rewrite::kScheduled;
     case Verdict::kUnderWay: return Rewrite::kUnderWay;
@@ -207,7 +207,7 @@ AofStatus AppendOnly::aof_status() {
   return {.on = state_->is_on(),
           .rewrite_scheduled = status.is_scheduled,
           .rewrite_awaits_peer = status.awaits_peer,
-          .is_rewriting_without_child = status.awaits_idle || status.is_changing_files,
+          .is_rewriting_without_snapshot = status.awaits_idle || status.is_changing_files,
           .rewrites_failed_in_a_row = status.failures,
           .trouble = write_error(),
           .size = files.size(),

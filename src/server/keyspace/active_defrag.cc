@@ -43,8 +43,8 @@ bool should_suggest_defrag(const Settings& settings, const Fragmentation& memory
 }
 
 // Defragmentation pauses during loading, because the loader holds pointers to entries. It also pauses while a
-// child process runs, because moving allocations would cause copy-on-write.
-bool ActiveDefrag::must_pause() const { return parts_.loading.is_loading() || parts_.snapshots.has_child(); }
+// snapshot runs, which needs the same idle time.
+bool ActiveDefrag::must_pause() const { return parts_.loading.is_loading() || parts_.snapshots.is_running(); }
 
 void ActiveDefrag::measure(MonoTime now) {
   const AllocatorFigures figures = read_allocator_figures();

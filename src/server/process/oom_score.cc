@@ -52,14 +52,4 @@ Result<void> OomScore::apply(const Settings& settings, Role role) {
   return written;
 }
 
-Result<void> OomScore::apply_to_child(const Settings& settings, pid_t child) const {
-  const std::string path = fmt::format("/proc/{}/oom_score_adj", child);
-  if (original_) return write_score(path, score_of(settings, Role::kChild));
-  // Raise the child's score even though oom-score-adj is off. Ignore a failure, such as a missing /proc,
-  // because the operator did not ask for the adjustment.
-  const int increase = settings.oom_score_adj_values[static_cast<std::size_t>(Role::kChild)];
-  if (increase > 0) (void)write_score(path, std::min(read_own_score() + increase, kMaxScore));
-  return {};
-}
-
 }  // namespace skein

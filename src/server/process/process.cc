@@ -181,6 +181,14 @@ void write_backtrace() {
   backtrace_symbols_fd(frames.data(), count, report_descriptor);
 }
 
+std::uint64_t resident_bytes() {
+  std::ifstream statm("/proc/self/statm");
+  std::uint64_t total = 0;
+  std::uint64_t resident = 0;
+  statm >> total >> resident;
+  return resident * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+}
+
 Result<void> refuse_huge_pages() {
   if (::prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0) == 0) return {};
   return Error(fmt::format("Unable to disable THP for this process: {}", std::strerror(errno)));
@@ -195,7 +203,7 @@ void install_crash_reports(int descriptor, const Settings& settings) {
   std::array<void*, 4> frames;
   (void)backtrace(frames.data(), static_cast<int>(frames.size()));
   for (const int signal : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT}) {
-    struct sigaction action {};
+    struct sigaction action{};
     if (settings.crash_log_enabled) {
       action.sa_sigaction = report_crash;
       action.sa_flags = SA_SIGINFO | SA_NODEFER | SA_RESETHAND;

@@ -28,18 +28,6 @@ std::optional<std::int64_t> first_number(const char* path) {
   return line ? parse_int64(*line) : std::nullopt;
 }
 
-std::string overcommit_trouble(const SystemFacts& facts) {
-  if (facts.overcommit_memory != 0) return "";
-  return "Memory overcommit must be enabled: with vm.overcommit_memory = 0 the kernel may refuse the fork of a background "
-         "save or a full sync although there is memory. Run 'sysctl vm.overcommit_memory=1', and put "
-         "'vm.overcommit_memory = 1' into /etc/sysctl.d/60-skein.conf for the next boot.";
-}
-
-std::string huge_page_trouble(const SystemFacts& facts) {
-  if (!facts.huge_pages || facts.huge_pages->find("[always]") == std::string::npos) return "";
-  return "Transparent huge pages are set to 'always'. During a background save, changing one byte copies a 2 MB page, which increases latency and memory use. Run 'echo madvise > /sys/kernel/mm/transparent_hugepage/enabled' now and at each boot.";
-}
-
 // Slow clock sources ask a device or the hypervisor each time; every turn of the server reads the clock.
 std::string clock_trouble(const SystemFacts& facts) {
   if (!facts.clock_source) return "";
@@ -57,18 +45,14 @@ std::string clock_trouble(const SystemFacts& facts) {
 }  // namespace
 
 SystemFacts read_system_facts() {
-  return {.overcommit_memory = first_number("/proc/sys/vm/overcommit_memory"),
-          .somaxconn = first_number("/proc/sys/net/core/somaxconn"),
-          .huge_pages = first_line("/sys/kernel/mm/transparent_hugepage/enabled"),
+  return {.somaxconn = first_number("/proc/sys/net/core/somaxconn"),
           .clock_source = first_line("/sys/devices/system/clocksource/clocksource0/current_clocksource"),
           .container_memory_limit = cgroup_memory_limit(),
           .physical_memory = static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE))};
 }
 
 std::vector<SystemCheck> check_system(const SystemFacts& facts) {
-  return {{"slow-clocksource", clock_trouble(facts)},
-          {"overcommit", overcommit_trouble(facts)},
-          {"THP", huge_page_trouble(facts)}};
+  return {{"slow-clocksource", clock_trouble(facts)}};
 }
 
 std::vector<std::string> start_warnings(const SystemFacts& facts, const Settings& settings) {
@@ -83,7 +67,6 @@ std::vector<std::string> start_warnings(const SystemFacts& facts, const Settings
   for (const auto& check : check_system(facts)) {
     if (check.trouble.empty() || ignored.find(" " + to_lower(check.name) + " ") != std::string::npos)
       continue;
-    if (check.name == "THP" && settings.disable_thp) continue;  // no matter to this process
     warnings.push_back(check.trouble);
   }
   return warnings;

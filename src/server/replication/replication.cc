@@ -380,6 +380,8 @@ ReplOffset Replication::ask_for_last_acknowledgements() {
   return last;
 }
 
+void Replication::resume_primary_stream() { link_->resume(); }
+
 void Replication::acknowledge_to_primary() { link_->acknowledge(); }
 
 std::string_view Replication::listener_key() const { return link_->listener_key(); }
@@ -461,7 +463,7 @@ void Replication::flush_dataset() {
 // A full sync leaves an RDB file even without save points, and the next start would load it. A file that an
 // operator has put there is left alone.
 void Replication::overwrite_own_dump(bool keeps_old) {
-  if (parts_.snapshots.is_saving()) parts_.snapshots.kill_child();
+  if (parts_.snapshots.is_saving()) parts_.snapshots.cancel();
   const std::string dump = parts_.snapshots.path();
   if (parts_.config->dbfilename.empty() || !FileStamp::of(dump) || parts_.snapshots.dumps().is_foreign(dump))
     return;

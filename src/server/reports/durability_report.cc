@@ -32,7 +32,9 @@ void DurabilityReport::fill(NodeCondition& node) const {
   node.aof_unwritten_bytes = append_only.unwritten_acked;
   node.kept_copies = files.kept;
   node.kept_copies.insert(node.kept_copies.end(), append_only.kept.begin(), append_only.kept.end());
-  node.last_snapshot_failed = !files.last_background_ok;
+  node.last_snapshot_failed = !parts_.snapshots.last_error().empty();
+  node.snapshot_shortage = files.shortage;
+  node.large_snapshot = files.large_snapshot;
   node.refuses_for_snapshots = parts_.snapshots.refuses_writes();
   node.cluster_state_unsaved = parts_.role.is_on_bus() && !parts_.role.cluster().is_saved();
   if (parts_.loading.shuts_gate()) {

@@ -1,9 +1,8 @@
 // Collects memory, expiry, eviction and defragmentation statistics for INFO and DOCTOR.
 #include <unistd.h>
 
-#include <fstream>
-
 #include <skein/config/config.h>
+#include <skein/server/process/process.h>
 #include <skein/server/restore_marker.h>
 
 #include "kept_copies/discarded_data.h"
@@ -15,18 +14,6 @@
 #include "resharding/loaded_keys.h"
 
 namespace skein {
-
-namespace {
-
-std::uint64_t resident_bytes() {
-  std::ifstream statm("/proc/self/statm");
-  std::uint64_t total = 0;
-  std::uint64_t resident = 0;
-  statm >> total >> resident;
-  return resident * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
-}
-
-}  // namespace
 
 void KeyspaceReport::fill_memory(InfoFacts& facts) {
   // As in Redis, cache the allocator statistics and the RSS, because reading them takes as long as the rest

@@ -17,10 +17,10 @@ namespace skein {
 namespace {
 
 // The link stops queueing data on the socket while this many bytes are unsent. Further data waits in the
-// snapshot child's pipe or in the write buffer.
+// snapshot's queue or in the write buffer.
 constexpr std::size_t kSendWindow = std::size_t{256} << 10;
 // The timeout for a target that has stopped reading the snapshot. It applies only while a save or a full sync
-// is waiting for the snapshot's child process to exit. On timeout, the migration fails.
+// is waiting for the snapshot to end. On timeout, the migration fails.
 constexpr seconds kStalledSnapshot{10};
 
 // Returns those of `wanted` that have keys in the slots. It visits the keys only if the database has such
@@ -65,7 +65,7 @@ ExportLink::ExportLink(Parts parts, const MigrationJob& job)
 
 void ExportLink::close() {
   const Stage previous = std::exchange(stage_, Stage::kClosed);
-  if (previous == Stage::kSnapshot) parts_.snapshots.kill_child();
+  if (previous == Stage::kSnapshot) parts_.snapshots.cancel();
   if (previous == Stage::kSnapshot || previous == Stage::kStreaming) parts_.replication.set_tap(nullptr);
   if (previous == Stage::kStreaming) parts_.snapshots.defer_save_points({});
   client_.reset();
@@ -139,7 +139,7 @@ void ExportLink::start_snapshot() {
          .drop_hung =
              [this] {
                if (client_->unsent() > 0 && read_boot_clock() - written_at_ > kStalledSnapshot)
-                 fail("the target stopped reading, and a save or full sync needed the child process");
+                 fail("the target stopped reading, and a save or full sync had to start");
              }},
         slots);
     if (!started) return fail("the snapshot could not be started: " + started.error().message());
@@ -238,9 +238,9 @@ bool ExportLink::is_caught_up() const {
          (limit < 0 || buffered() <= static_cast<std::uint64_t>(limit));
 }
 
-void ExportLink::poll(MonoTime now, bool may_fork) {
-  if (stage_ == Stage::kWaitingForFork && may_fork)
-    parts_.snapshots.may_fork() ? start_snapshot() : parts_.snapshots.end_stalled_child();
+void ExportLink::poll(MonoTime now, bool may_start) {
+  if (stage_ == Stage::kWaitingForSnapshot && may_start)
+    parts_.snapshots.may_start() ? start_snapshot() : parts_.snapshots.end_stalled_snapshot();
   if (stage_ == Stage::kClosed) return;
   if (now - heard_at_ > parts_.settings.repl_timeout) return fail("the target was silent for repl-timeout");
   // Send a periodic ACK as a keepalive. None is needed during the snapshot, whose data shows the target that
@@ -271,11 +271,11 @@ void ExportLink::poll(MonoTime now, bool may_fork) {
 }
 
 std::uint64_t ExportLink::cow_bytes() const {
-  return stage_ == Stage::kSnapshot ? parts_.snapshots.persistence_facts().cow_now : 0;
+  return stage_ == Stage::kSnapshot ? parts_.snapshots.persistence_facts().memory_now : 0;
 }
 
 std::string_view ExportLink::describe_wait() const {
-  if (stage_ == Stage::kWaitingForFork && parts_.snapshots.has_child())
+  if (stage_ == Stage::kWaitingForSnapshot && parts_.snapshots.is_running())
     return "the source must first finish a save or an AOF rewrite or a full sync";
   return waits_for_save() ? link_messages::kWaitsForSave : "";
 }

@@ -1,5 +1,5 @@
-// The source node's end of a slot migration's connection. It sends a snapshot of the slots from a child
-// process, and then the writes to those slots that have been buffered since the fork.
+// The source node's end of a slot migration's connection. It sends a snapshot of the slots,
+// and then the writes to those slots that have been buffered since its start.
 #pragma once
 
 #include <memory>
@@ -38,17 +38,17 @@ class ExportLink final : private EffectTap {
   ExportLink(const ExportLink&) = delete;
   ExportLink& operator=(const ExportLink&) = delete;
 
-  // Requests the snapshot of the slots. A later `poll` starts it, as soon as no other child process is
+  // Requests the snapshot of the slots. A later `poll` starts it, as soon as no other snapshot is
   // running.
-  void request_copy() { stage_ = Stage::kWaitingForFork; }
+  void request_copy() { stage_ = Stage::kWaitingForSnapshot; }
   void send(LinkMessage message, const MigrationShardId& shard);
   // Sends the buffered writes, and checks the timeout and the buffer limit. Starts a requested snapshot only
-  // if `may_fork` is set.
-  void poll(MonoTime now, bool may_fork);
-  // Disconnects, and ends the child process. The listener is not called afterwards.
+  // if `may_start` is set.
+  void poll(MonoTime now, bool may_start);
+  // Disconnects, and cancels the snapshot. The listener is not called afterwards.
   void close();
 
-  // Returns the copy-on-write memory of the snapshot's child process.
+  // Returns the memory of the running snapshot.
   [[nodiscard]] std::uint64_t cow_bytes() const;
   // Returns why the export is waiting, or an empty string.
   [[nodiscard]] std::string_view describe_wait() const;
@@ -61,7 +61,7 @@ class ExportLink final : private EffectTap {
   enum class Stage : std::uint8_t {
     kEstablishing,
     kAccepted,
-    kWaitingForFork,
+    kWaitingForSnapshot,
     kSnapshot,
     kStreaming,
     kClosed

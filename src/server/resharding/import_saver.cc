@@ -11,7 +11,7 @@ void ImportSaver::request(Done done) {
   poll_later();
 }
 
-// Schedules `poll` on a timer. Even the first poll is deferred, so that the server does not fork in the
+// Schedules `poll` on a timer. Even the first poll is deferred, so that no snapshot starts in the
 // middle of the command that requested the save.
 void ImportSaver::poll_later() {
   timer_.expires_after(milliseconds{2});
@@ -26,8 +26,8 @@ void ImportSaver::poll() {
   if (fsync_if_behind(request_->offset)) return poll_later();
   if (parts_.replication.replicas().fsynced()) return finish({});
   // Wait until a new save can start. A save that is already running lacks the latest keys.
-  if (!parts_.snapshots.may_fork()) {
-    parts_.snapshots.end_stalled_child();
+  if (!parts_.snapshots.may_start()) {
+    parts_.snapshots.end_stalled_snapshot();
     return poll_later();
   }
   parts_.log.notice("Saving the RDB file, so that the keys of the imported slots survive a restart");

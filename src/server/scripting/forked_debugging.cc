@@ -1,5 +1,6 @@
 #include "forked_debugging.h"
 
+#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -32,7 +33,7 @@ constexpr std::size_t kMaxRelayedBytes = 1024 * 1024;
 // Implements the child's end of the socket pair, with blocking reads and writes.
 class ChildDebugPipe final : public DebugPipe {
  public:
-  ChildDebugPipe(int socket, ChildReport& report) : socket_(socket), report_(report) {}
+  explicit ChildDebugPipe(int socket) : socket_(socket) {}
 
   std::optional<std::vector<std::string>> read() override {
     Arguments words;
@@ -53,11 +54,13 @@ class ChildDebugPipe final : public DebugPipe {
       if (sent > 0) bytes.remove_prefix(static_cast<std::size_t>(sent));
     }
   }
-  bool is_open() override { return report_.note(0); }
+  bool is_open() override {
+    pollfd asked{.fd = socket_, .events = 0, .revents = 0};
+    return ::poll(&asked, 1, 0) <= 0;
+  }
 
  private:
   int socket_;
-  ChildReport& report_;
   RequestParser parser_;
   std::string input_;
 };
@@ -90,14 +93,10 @@ Result<void> ForkedDebugging::start(Call& call, const std::function<void(DebugPi
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
     return Error(std::strerror(errno));
-  auto child =
-      Child::start(parts_.loop, std::span(ends).last(1),
-                   [&](ChildReport& report) -> Result<void> {
-                     ChildDebugPipe pipe(ends[1], report);
-                     work(pipe);
-                     return {};
-                   },
-                   {.on_progress = [](const ChildProgress&) {}, .on_end = [](const Child::Ending&) {}});
+  auto child = Child::start(ends[1], [&] {
+    ChildDebugPipe pipe(ends[1]);
+    work(pipe);
+  });
   ::close(ends[1]);
   if (!child) {
     ::close(ends[0]);

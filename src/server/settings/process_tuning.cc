@@ -54,10 +54,4 @@ void ProcessTuning::apply_watchdog() {
   watchdog_.set(period.count() == 0 ? period : std::max(period, milliseconds{2000 / parts_.config->hz}));
 }
 
-void ProcessTuning::tune_child(pid_t child, bool rewrites) {
-  warn_on_error(oom_score_.apply_to_child(parts_.config.settings(), child));
-  warn_on_error(
-      set_affinity(rewrites ? parts_.config->aof_rewrite_cpulist : parts_.config->bgsave_cpulist, child));
-}
-
 }  // namespace skein

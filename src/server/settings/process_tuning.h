@@ -1,4 +1,4 @@
-// Applies operating system settings to the process and its children: CPU affinity, transparent huge pages,
+// Applies operating system settings to the process: CPU affinity, transparent huge pages,
 // the OOM score and the watchdog.
 #pragma once
 
@@ -31,7 +31,6 @@ class ProcessTuning {
   void apply_allocator_thread();
   void apply_watchdog();
   void feed_watchdog() { watchdog_.feed(); }
-  void tune_child(pid_t child, bool rewrites);
 
  private:
   void warn_on_error(const Result<void>& done);

@@ -49,9 +49,9 @@ void FinalSave::save_in_advance() {
 }
 
 Result<void> FinalSave::save_rdb(const ShutdownRequest& request, bool is_elsewhere) {
-  if (parts_.snapshots.has_child()) {
-    parts_.log.warning("There is a child saving an .rdb. Killing it!");
-    parts_.snapshots.kill_child();
+  if (parts_.snapshots.is_running()) {
+    parts_.log.warning("A background snapshot is running. Cancelling it.");
+    parts_.snapshots.cancel();
   }
   // A partly loaded dataset must not overwrite the RDB file that is being loaded.
   if (!wants_rdb(request) || parts_.loading.is_loading()) return {};

@@ -109,14 +109,14 @@ void DumpFile::repair_mounted_dump() {
 }
 
 void DumpFile::note_saved(const std::string& path, DumpOrigin origin) {
-  // `dbfilename` may have changed while a child was saving.
+  // `dbfilename` may have changed during a background save.
   origins_.record(DumpTarget(this->path()).file() == path ? this->path() : path, origin);
   log_copies(path,
              "which a save has replaced, was not written by this server or contained only expired keys");
 }
 
 // Logs the backup copies of the RDB file that have appeared since the last call. The directory is scanned for
-// them, because the saving child process also makes copies and cannot log.
+// them, because a save's writer thread also makes copies and cannot log.
 void DumpFile::log_copies(const std::string& path, std::string_view why) {
   const std::filesystem::path in = std::filesystem::path(path).parent_path();
   std::vector<std::string> found;

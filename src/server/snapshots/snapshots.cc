@@ -2,17 +2,16 @@
 
 #include <algorithm>
 #include <cmath>
-#include <csignal>
 #include <cstdio>
 #include <utility>
 
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <fmt/format.h>
 #include <asio/post.hpp>
 
 #include <skein/base/clock.h>
+#include <skein/base/memory.h>
 #include <skein/config/config.h>
 #include <skein/disk/directory_sync.h>
 #include <skein/disk/dump_target.h>
@@ -22,7 +21,10 @@
 #include <skein/keyspace/keyspace.h>
 #include <skein/persist/rdb_loader.h>
 #include <skein/server/log/log.h>
+#include <skein/server/process/process.h>
 #include <skein/server/snapshots/loading.h>
+
+#include "snapshot_runner.h"
 
 namespace skein {
 
@@ -30,8 +32,10 @@ namespace {
 
 // A failed save is not tried again at once: what made it fail will mostly last a while.
 constexpr seconds kRetryDelay{5};
-// Between two lines that say how far a child is.
-constexpr seconds kTellChildEvery{5};
+// A save that has stalled while it paused writes is retried later, because it may pause them again.
+constexpr seconds kStalledRetryDelay{60};
+// Between two lines that say how far a snapshot is.
+constexpr seconds kTellProgressEvery{5};
 
 // The figure of use (idle time or frequency) for the eviction policy of the server that loads the file,
 // chosen by our own policy.
@@ -43,40 +47,24 @@ RdbWriteOptions::Use use_of(MaxmemoryPolicy policy) {
 
 std::uint64_t megabytes(std::uint64_t bytes) { return bytes / (1024 * 1024); }
 
-// The kernel frees a deleted file's pages and blocks in the call that drops the last reference, which is slow
-// for a large file. Returns such a reference, for another thread to close.
-Descriptor pin_if_large(const std::string& path) {
-  constexpr off_t kLargeFile = 32L * 1024 * 1024;
-  struct stat file{};
-  if (::stat(path.c_str(), &file) != 0 || file.st_size < kLargeFile) return {};
-  return Descriptor(open_retrying(path, O_PATH));
-}
-
 }  // namespace
 
-// A child at work, and whom to tell.
+// The running background snapshot, and whom to tell of its end.
 struct Snapshots::Job {
-  std::unique_ptr<SnapshotChild> child;
+  std::string path;  // The file's final name. It is empty for a stream, and after a cancellation.
   bool to_disk = false;
   bool is_save = false;      // of everything, to dbfilename
   bool is_base = false;      // of the append-only file
   bool is_optional = false;  // A failure does not count for stop-writes-on-bgsave-error.
   DumpOrigin origin = DumpOrigin::kOwn;
   MonoTime begun{};
-  std::uint64_t keys = 0;
   std::uint64_t dirty = 0;  // changes it includes
-  std::uint64_t cow_peak = 0;
-  MonoTime heard{};
+  std::uint64_t used_at_start = 0;
+  std::uint64_t memory_peak = 0;
   MonoTime told{};  // how far it is
 
-  [[nodiscard]] double share() const {
-    return keys == 0 ? 0
-                     : std::min(1.0, static_cast<double>(child->child().progress().done) /
-                                         static_cast<double>(keys));
-  }
-  [[nodiscard]] std::optional<std::int64_t> seconds_left(MonoTime now) const {
-    if (share() == 0) return std::nullopt;
-    return std::lround(std::chrono::duration<double>(now - begun).count() * (1 / share() - 1));
+  [[nodiscard]] std::string_view name() const {
+    return is_base ? "AOF rewrite" : to_disk ? "saving" : "RDB transfer";
   }
   std::function<void(Snapshots::FileOutcome)> on_file;
   std::function<void(Result<void>)> on_stream_end;
@@ -91,7 +79,11 @@ Snapshots::Snapshots(asio::io_context& loop, const Config& config, Keyspace& key
       loading_(loading),
       log_(log),
       owner_(owner),
-      dump_(config, log) {
+      dump_(config, log),
+      runner_(std::make_unique<SnapshotRunner>(
+          loop, keyspace, owner,
+          SnapshotRunner::Hooks{.on_round = [this] { check_memory(); },
+                                .on_end = [this](Result<void> outcome) { on_end(std::move(outcome)); }})) {
   last_save_ = read_clocks();
 }
 
@@ -104,7 +96,7 @@ Result<void> Snapshots::keep_original(const std::string& path) {
 }
 
 SnapshotPlan Snapshots::plan_slots(std::span<const Slot> slots) {
-  SnapshotPlan partial = plan(own_form(), "");
+  SnapshotPlan partial = plan(own_form());
   partial.what.slots = slots;
   partial.facts.replication = partial.facts.unsealed_end = std::nullopt;
   return partial;
@@ -170,16 +162,14 @@ bool Snapshots::is_rewriting() const { return job_ != nullptr && job_->is_base; 
 
 bool Snapshots::is_saving() const { return job_ && job_->to_disk && !job_->is_base; }
 
-bool Snapshots::may_fork() const { return !job_ && !keyspace_.context().rules.is_call_suspended; }
+bool Snapshots::may_start() const { return !job_ && !keyspace_.context().rules.is_call_suspended; }
 
 Snapshots::Cancelled Snapshots::cancel_save() {
   if (!job_ || !job_->is_save)
     return std::exchange(scheduled_, false) ? Cancelled::kScheduled : Cancelled::kNothing;
-  kill_child();
+  cancel();
   return Cancelled::kRunning;
 }
-
-bool Snapshots::is_child(pid_t process) const { return job_ && job_->child->child().pid() == process; }
 
 Result<void> Snapshots::save() {
   ++saves_;
@@ -189,7 +179,7 @@ Result<void> Snapshots::save() {
 Result<void> Snapshots::save_now() {
   if (config_->dbfilename.empty()) return refuse_without_name("Write error saving DB on disk");
   const MonoTime begun = read_boot_clock();
-  SnapshotPlan what = plan(own_form(), "");
+  SnapshotPlan what = plan(own_form());
   const DumpTarget place = dump_.place_of_next_dump();
   what.origins = &dump_.origins();
   what.place = &place;
@@ -208,6 +198,7 @@ Result<void> Snapshots::save_now() {
   last_save_ = read_clocks();
   ++completed_saves_;
   dump_.note_saved(place.file());
+  is_save_cancelled_ = false;
   set_outcome({});
   return {};
 }
@@ -235,44 +226,44 @@ Result<void> Snapshots::snapshot_to_file(const RdbWriteOptions& what, bool tempo
     if (!is_optional) set_outcome(Error("dbfilename is empty"));
     return refuse_without_name("Can't save in background");
   }
-  SnapshotPlan planned = plan(what, "redis-rdb-bgsave");
+  SnapshotPlan planned = plan(what);
   const auto place = whole ? std::optional(dump_.place_of_next_dump()) : std::nullopt;
   if (place) {
     planned.origins = &dump_.origins();
     planned.place = &*place;
   }
   const std::string in = place ? place->directory() : dump_.folder();
-  auto child = SnapshotChild::write_file(loop_, planned, in, place ? place->file().substr(in.size()) : "",
-                                         child_hooks());
-  if (!child) {
-    log_.warning(fmt::format("Can't save in background: {}", child.error().message()));
-    if (whole && !is_optional) set_outcome(child.error());
-    return child.error();
+  const MonoTime begun = read_boot_clock();
+  auto path = runner_->start_file(planned, in, place ? place->file().substr(in.size()) : "");
+  if (!path) {
+    log_.warning(fmt::format("Can't save in background: {}", path.error().message()));
+    if (whole && !is_optional) set_outcome(path.error());
+    return path.error();
   }
-  begin(std::move(*child));
+  begin(begun, std::move(*path));
   ++saves_;
   job_->to_disk = true;
   job_->is_save = whole;
   job_->is_optional = is_optional;
   job_->on_file = std::move(done);
-  log_.notice(fmt::format("Background saving started by pid {}", job_->child->child().pid()));
+  log_.notice("Background saving started");
   return {};
 }
 
 Result<void> Snapshots::rewrite_base(const std::string& folder, std::function<void(FileOutcome)> done) {
   SKEIN_ASSERT(!job_);
-  auto child = SnapshotChild::write_file(loop_, base_plan(), folder, {}, child_hooks());
-  if (!child) {
-    log_.warning(fmt::format("Can't rewrite append only file in background: {}", child.error().message()));
+  const MonoTime begun = read_boot_clock();
+  auto path = runner_->start_file(base_plan(), folder, {});
+  if (!path) {
+    log_.warning(fmt::format("Can't rewrite append only file in background: {}", path.error().message()));
     base_ok_ = false;
-    return child.error();
+    return path.error();
   }
-  begin(std::move(*child), true);
+  begin(begun, std::move(*path), true);
   ++bases_;
   job_->to_disk = true;
   job_->on_file = std::move(done);
-  log_.notice(
-      fmt::format("Background append only file rewriting started by pid {}", job_->child->child().pid()));
+  log_.notice("Background append only file rewriting started");
   return {};
 }
 
@@ -290,43 +281,97 @@ bool Snapshots::base_is_snapshot() const {
 Result<void> Snapshots::snapshot_to_stream(const RdbWriteOptions& what, StreamReader reader,
                                            std::span<const Slot> slots) {
   SKEIN_ASSERT(!job_);
-  SnapshotPlan planned = plan(what, slots.empty() ? "redis-rdb-to-slaves" : "skein-slot-migration");
+  SnapshotPlan planned = plan(what);
   planned.slots = slots;
-  auto child = SnapshotChild::write_stream(loop_, planned,
-                                           {.on_bytes = std::move(reader.on_bytes),
-                                            .want_more = std::move(reader.want_more)},
-                                           child_hooks());
-  if (!child) {
-    log_.warning(fmt::format("Can't begin the RDB transfer: {}", child.error().message()));
-    return child.error();
+  const MonoTime begun = read_boot_clock();
+  auto started = runner_->start_stream(planned, std::move(reader.on_bytes), std::move(reader.want_more));
+  if (!started) {
+    log_.warning(fmt::format("Can't begin the RDB transfer: {}", started.error().message()));
+    return started;
   }
-  begin(std::move(*child));
+  begin(begun);
   job_->on_stream_end = std::move(reader.on_end);
   job_->drop_hung = std::move(reader.drop_hung);
-  log_.notice(fmt::format("Background RDB transfer started by pid {}", job_->child->child().pid()));
+  log_.notice("Background RDB transfer started");
   return {};
 }
 
-void Snapshots::end_stalled_child() {
+void Snapshots::end_stalled_snapshot() {
   // A copy, as the job may go while it runs.
   if (const auto drop_hung = job_ ? job_->drop_hung : nullptr) drop_hung();
 }
 
-void Snapshots::resume_stream() {
-  if (job_) job_->child->resume();
+void Snapshots::resume_stream() { runner_->resume_stream(); }
+
+void Snapshots::cancel() {
+  if (!job_) return;
+  log_.notice(fmt::format("Cancelling the background {}", job_->name()));
+  drop_job("cancelled");
 }
 
-void Snapshots::kill_child() {
-  if (!job_) return;
-  log_.notice(fmt::format("Killing {} {}", job_->is_base ? "AOF child" : "the child process",
-                          job_->child->child().pid()));
-  Job job = take_job();
-  Descriptor unfinished = pin_if_large(job.child->temporary_path());
-  job.child.reset();
-  owner_.close_later(std::move(unfinished));
-  if (job.is_save) dump_.repair_mounted_dump();
-  // Not from inside the caller: who kills it may be who is told of it.
-  asio::post(loop_, [job = std::make_shared<Job>(std::move(job))] { tell(*job, Error("killed")); });
+void Snapshots::drop_job(std::string_view why) {
+  Job job = take_job(false);
+  if (runner_->cancel()) {
+    note_installed(job);
+  } else if (job.is_save) {
+    dump_.repair_mounted_dump();
+  }
+  job.path.clear();
+  // Not from inside the caller: who cancels it may be who is told of it.
+  asio::post(loop_, [job = std::make_shared<Job>(std::move(job)), error = Error(std::string(why))] {
+    tell(*job, error);
+  });
+}
+
+std::size_t Snapshots::memory() const { return runner_->memory() + runner_->flushed_bytes(); }
+
+void Snapshots::check_memory() {
+  using enum SnapshotMemoryGuard::Verdict;
+  job_->memory_peak = std::max<std::uint64_t>(job_->memory_peak, runner_->memory());
+  // Writes add nothing to a snapshot whose keys are all encoded.
+  const std::uint64_t limit = runner_->is_encoding() ? config_->container_memory_limit : 0;
+  if (limit == 0) return set_write_pause(false);
+  const auto verdict = memory_guard_.check(
+      {.now = read_boot_clock(), .limit = limit, .held = memory(), .progress = runner_->progress()},
+      [] { return resident_bytes(); });
+  if (verdict == kCancel) return cancel_for_memory(SnapshotShortage::kCancelled);
+  if (verdict == kCancelStalled) return cancel_for_memory(SnapshotShortage::kStalled);
+  if (verdict == kPauseWrites &&
+      std::exchange(shortage_, SnapshotShortage::kSlowsWrites) != SnapshotShortage::kSlowsWrites) {
+    log_.warning(fmt::format(
+        "Slowing down writes until the background {} has ended, because the container's memory limit of {} "
+        "MiB leaves no room for the old values of changed keys. Raise that limit, or lower maxmemory",
+        job_->name(), megabytes(limit)));
+  }
+  // A suspended script blocks all other writers, and its own keys must keep expiring as they did.
+  if (!keyspace_.context().rules.is_call_suspended) set_write_pause(verdict == kPauseWrites);
+}
+
+void Snapshots::cancel_for_memory(SnapshotShortage shortage) {
+  const bool has_stalled = shortage == SnapshotShortage::kStalled;
+  const std::string why = fmt::format(
+      "cancelled, because {} MiB of queued data would exceed the container's memory limit of {} MiB",
+      megabytes(memory()), megabytes(config_->container_memory_limit));
+  log_.warning(fmt::format("Background {} {}. {}", job_->name(), why,
+                           has_stalled
+                               ? fmt::format("The disk or peer took nothing for {} s while writes were "
+                                             "paused, so check it. Writes resume",
+                                             SnapshotMemoryGuard::kStall.count())
+                               : "The retry will slow down writes if necessary. To avoid that, raise "
+                                 "the limit or lower maxmemory"));
+  if (job_->is_base) base_ok_ = false;
+  if (job_->is_save) {
+    is_save_cancelled_ = true;
+    // Other callers retry by themselves.
+    if (!job_->on_file) scheduled_ = true;
+  }
+  drop_job(why);
+  shortage_ = shortage;
+  shortage_at_ = read_boot_clock();
+}
+
+void Snapshots::set_write_pause(bool on) {
+  if (std::exchange(pauses_writes_, on) != on) owner_.pause_writes(on);
 }
 
 // Without an AOF, a later save would lose more writes in a crash. After a failed save, writes may be refused.
@@ -345,11 +390,15 @@ bool Snapshots::is_own_turn(const SavePoint& due, MonoTime now) {
 }
 
 void Snapshots::on_cron(MonoTime now) {
-  if (job_ && (scheduled_ || due_point(now) != nullptr)) end_stalled_child();
+  if (job_) tell_progress(now);
+  if (job_ && (scheduled_ || due_point(now) != nullptr)) end_stalled_snapshot();
   const SavePoint* const due = job_ || loading_.is_loading() ? nullptr : due_point(now);
   if (due == nullptr) turns_.reset();
   if (job_ || loading_.is_loading()) return;
   if (!last_ok_ && now - last_try_ <= kRetryDelay) return;
+  if (shortage_ == SnapshotShortage::kStalled && is_save_cancelled_ &&
+      now - shortage_at_ < kStalledRetryDelay)
+    return;
   if (due != nullptr && is_own_turn(*due, now)) {
     log_.notice(fmt::format("{} changes in {} seconds. Saving...", due->changes, due->within.count()));
     (void)save_in_background();
@@ -366,7 +415,7 @@ void Snapshots::on_cron(MonoTime now) {
 
 // Not at once: the call that flushed is still to be counted and handed to replicas by its change.
 void Snapshots::on_flushed_all() {
-  if (job_ && job_->is_save) kill_child();
+  if (job_ && job_->is_save) cancel();
   if (config_->save.empty()) return;
   asio::post(loop_, [this, alive = std::weak_ptr(alive_)] {
     if (alive.expired() || loading_.is_loading()) return;
@@ -379,7 +428,7 @@ Result<void> Snapshots::reload(const Reload& how) {
   if (loading_.is_loading()) return Error("ERR A dataset is already being loaded");
   if (how.save) {
     // A background save would put the data it began with over the file that is saved now.
-    if (job_ && job_->is_save) kill_child();
+    if (job_ && job_->is_save) cancel();
     if (auto saved = save_now(); !saved) return Error("ERR");
   }
   const RdbLoadOptions options = dump_.load_options(keyspace_.context().rules.delete_expired);
@@ -416,42 +465,42 @@ PersistenceFacts Snapshots::persistence_facts() {
   loading_.fill(facts);
   const MonoTime now = read_boot_clock();
   facts.last_save_unix = last_save_.wall.value / 1000;
-  facts.last_background_ok = last_ok_;
+  facts.last_background_ok = last_ok_ && !is_save_cancelled_;
   facts.last_background_seconds = last_seconds_;
   facts.saves = saves_;
   facts.save_awaits_peer = turns_.awaits_peer();
-  facts.last_cow = last_cow_;
-  facts.last_fork_micros = fork_micros_;
-  facts.forks = forks_;
+  facts.last_save_memory = last_peak_;
+  facts.last_start_micros = start_micros_;
+  facts.started = started_;
+  facts.large_snapshot = large_snapshot_;
+  // Nothing retries a full sync whose replica has gone.
+  if (job_ || is_save_cancelled_ || now - shortage_at_ < std::chrono::hours{1}) facts.shortage = shortage_;
   facts.last_rewrite_ok = base_ok_;
   facts.last_rewrite_seconds = last_base_seconds_;
   facts.rewrites = bases_;
-  facts.last_rewrite_cow = last_base_cow_;
+  facts.last_rewrite_memory = last_base_peak_;
   facts.kept = dump_.kept_copies();
   if (!job_) return facts;
-  const ChildProgress& progress = job_->child->child().progress();
   (job_->is_base ? facts.rewriting : facts.saving) = true;
   (job_->is_base ? facts.rewriting_seconds : facts.saving_seconds) =
       std::chrono::duration_cast<seconds>(now - job_->begun).count();
-  facts.cow_peak = job_->cow_peak;
-  facts.cow_now = progress.private_bytes;
-  if (job_->heard != MonoTime{})
-    facts.cow_age_seconds = std::chrono::duration_cast<seconds>(now - job_->heard).count();
-  facts.keys_processed = progress.done;
-  facts.keys_total = job_->keys;
-  facts.fork_percent = 100 * job_->share();
-  facts.fork_seconds_left = job_->seconds_left(now);
+  facts.memory_now = runner_->memory();
+  facts.memory_peak = std::max(job_->memory_peak, facts.memory_now);
+  facts.keys_processed = runner_->keys_done();
+  facts.keys_total = runner_->keys_total();
+  facts.percent_done = 100 * share_done();
+  facts.seconds_left = seconds_left(now);
   return facts;
 }
 
 void Snapshots::reset_statistics() {
-  saves_ = bases_ = forks_ = 0;
-  fork_micros_ = 0;
+  saves_ = bases_ = started_ = 0;
+  start_micros_ = 0;
 }
 
-RdbWriteOptions Snapshots::own_form() const { return {.audience = config_->rdb_audience(), .progress = {}}; }
+RdbWriteOptions Snapshots::own_form() const { return {.audience = config_->rdb_audience()}; }
 
-SnapshotPlan Snapshots::plan(const RdbWriteOptions& what, std::string_view title) const {
+SnapshotPlan Snapshots::plan(const RdbWriteOptions& what) const {
   const Settings& settings = config_.settings();
   SnapshotPlan made{.keyspace = keyspace_, .facts = owner_.snapshot_facts(), .what = what};
   made.what.use = use_of(settings.maxmemory_policy);
@@ -459,15 +508,13 @@ SnapshotPlan Snapshots::plan(const RdbWriteOptions& what, std::string_view title
   made.what.checksum = what.checksum && settings.rdbchecksum;
   made.key_delay = settings.rdb_key_save_delay;
   made.sync_on_the_way = settings.rdb_save_incremental_fsync;
-  if (settings.set_proc_title && !title.empty()) {
-    made.title = fmt::format("{} {}:{}{}", title, settings.bind.empty() ? "*" : settings.bind.front(),
-                             settings.main_port(), settings.cluster_enabled ? " [cluster]" : "");
-  }
+  made.cpu_list = settings.bgsave_cpulist;
   return made;
 }
 
 SnapshotPlan Snapshots::base_plan() const {
-  SnapshotPlan made = plan(own_form(), "redis-aof-rewrite");
+  SnapshotPlan made = plan(own_form());
+  made.cpu_list = config_->aof_rewrite_cpulist;
   made.facts.aof_base = true;
   made.sync_on_the_way = config_->aof_rewrite_incremental_fsync;
   made.as_commands = !base_is_snapshot();
@@ -475,26 +522,23 @@ SnapshotPlan Snapshots::base_plan() const {
   return made;
 }
 
-SnapshotChild::Hooks Snapshots::child_hooks() {
-  return {.on_progress =
-              [this](const ChildProgress& progress) {
-                if (!job_) return;
-                job_->cow_peak = std::max(job_->cow_peak, progress.private_bytes);
-                job_->heard = read_boot_clock();
-                tell_progress(*job_);
-              },
-          .on_end = [this](Child::Ending ending) { on_end(std::move(ending)); }};
+double Snapshots::share_done() const {
+  const auto total = static_cast<double>(runner_->keys_total());
+  return total == 0 ? 0 : static_cast<double>(runner_->keys_done()) / total;
 }
 
-void Snapshots::tell_progress(Job& job) {
-  const auto left = job.seconds_left(job.heard);
-  if (!left || job.heard - std::max(job.told, job.begun) < kTellChildEvery) return;
-  job.told = job.heard;
-  log_.notice(fmt::format("{}: {:.0f}% of {} keys, about {} seconds left",
-                          job.is_base   ? "AOF rewrite"
-                          : job.to_disk ? "Background saving"
-                                        : "Background RDB transfer",
-                          100 * job.share(), job.keys, *left));
+std::optional<std::int64_t> Snapshots::seconds_left(MonoTime now) const {
+  if (share_done() == 0) return std::nullopt;
+  return std::lround(std::chrono::duration<double>(now - job_->begun).count() * (1 / share_done() - 1));
+}
+
+void Snapshots::tell_progress(MonoTime now) {
+  const auto left = seconds_left(now);
+  if (!left || now - std::max(job_->told, job_->begun) < kTellProgressEvery) return;
+  job_->told = now;
+  log_.notice(fmt::format("{}{}: {:.0f}% of {} keys, about {} seconds left",
+                          job_->is_base ? "" : "Background ", job_->name(), 100 * share_done(),
+                          runner_->keys_total(), *left));
 }
 
 Error Snapshots::refuse_without_name(std::string_view what) {
@@ -503,75 +547,74 @@ Error Snapshots::refuse_without_name(std::string_view what) {
   return why;
 }
 
-void Snapshots::begin(std::unique_ptr<SnapshotChild> child, bool is_base) {
+void Snapshots::begin(MonoTime begun, std::string path, bool is_base) {
   job_ = std::make_unique<Job>();
   Job& job = *job_;
   job.is_base = is_base;
-  job.child = std::move(child);
-  job.begun = read_boot_clock();
-  job.keys = keyspace_.total_keys();
+  job.path = std::move(path);
+  job.begun = begun;
   job.dirty = keyspace_.context().unsaved.count();
-  keyspace_.context().has_child = true;
-  ++forks_;
-  fork_micros_ = job.child->child().fork_time().count();
-  owner_.on_forked(job.child->child().pid(), job.child->child().fork_time());
+  job.used_at_start = allocated_bytes();
+  ++started_;
+  start_micros_ = std::chrono::duration_cast<microseconds>(read_boot_clock() - begun).count();
 }
 
-Snapshots::Job Snapshots::take_job() {
+Snapshots::Job Snapshots::take_job(bool is_complete) {
   Job job = std::move(*job_);
   job_.reset();
-  keyspace_.context().has_child = false;
   (job.is_base ? last_base_seconds_ : last_seconds_) =
       std::chrono::duration_cast<seconds>(read_boot_clock() - job.begun).count();
+  memory_guard_.on_ended(is_complete);
+  if (is_complete || shortage_ == SnapshotShortage::kSlowsWrites) shortage_ = SnapshotShortage::kNone;
+  set_write_pause(false);
   return job;
 }
 
-void Snapshots::on_end(Child::Ending ending) {
-  Job job = take_job();
-  const std::uint64_t cow = job.child->child().progress().private_bytes;
-  if (ending.outcome) {
-    (job.is_base ? last_base_cow_ : last_cow_) = cow;
+void Snapshots::on_end(Result<void> outcome) {
+  // Smaller amounts do not matter, whatever the size of the dataset.
+  constexpr std::uint64_t kLargeSnapshot = std::uint64_t{32} << 20;
+  Job job = take_job(outcome.has_value());
+  if (outcome) {
+    (job.is_base ? last_base_peak_ : last_peak_) = job.memory_peak;
+    large_snapshot_.reset();
+    if (job.memory_peak > std::max(job.used_at_start / 10, kLargeSnapshot))
+      large_snapshot_ = {.peak_bytes = job.memory_peak, .used_bytes = job.used_at_start};
     if (job.to_disk && !job.is_base) log_.notice("DB saved on disk");
-    log_.notice(fmt::format("Fork CoW for {}: current {} MB, peak {} MB", job.is_base ? "AOF" : "RDB",
-                            megabytes(cow), megabytes(job.cow_peak)));
+    log_.notice(fmt::format("Snapshot memory for {}: peak {} MB", job.is_base ? "AOF" : "RDB",
+                            megabytes(job.memory_peak)));
   }
-  log_end(job, ending);
-  if (job.is_base) base_ok_ = static_cast<bool>(ending.outcome);
+  log_end(job, outcome);
+  if (job.is_base) base_ok_ = outcome.has_value();
   if (job.is_save) {
-    if (ending.outcome) {
-      keyspace_.context().unsaved.on_saved(job.dirty);
-      last_save_ = read_clocks();
-      ++completed_saves_;
-      dump_.note_saved(job.child->path(), job.origin);
-      if (job.origin == DumpOrigin::kFullSync) owner_.on_sync_file_written();
+    if (outcome) {
+      note_installed(job);
     } else {
       dump_.repair_mounted_dump();
     }
-    if (ending.outcome || !job.is_optional) set_outcome(ending.outcome);
+    if (outcome || !job.is_optional) set_outcome(outcome);
   }
-  tell(job, std::move(ending.outcome));
+  tell(job, std::move(outcome));
 }
 
-void Snapshots::log_end(const Job& job, const Child::Ending& ending) {
-  const std::string_view what = job.is_base ? "AOF rewrite" : job.to_disk ? "saving" : "RDB transfer";
-  if (ending.outcome) {
-    log_.notice(fmt::format("Background {} terminated with success", what));
-  } else if (ending.signal != 0) {
-    log_.warning(fmt::format("Background {} terminated by signal {}", what, ending.signal));
-  } else {
-    const Error& error = ending.outcome.error();
-    log_.warning(fmt::format("Background {} error: {}",
-                             job.is_base   ? "AOF rewrite"
-                             : job.to_disk ? "saving"
-                                           : "transfer",
-                             job.is_save ? dump_.explain_failed_save(error) : error.message()));
-  }
+void Snapshots::note_installed(const Job& job) {
+  keyspace_.context().unsaved.on_saved(job.dirty);
+  last_save_ = read_clocks();
+  ++completed_saves_;
+  is_save_cancelled_ = false;
+  dump_.note_saved(job.path, job.origin);
+  if (job.origin == DumpOrigin::kFullSync) owner_.on_sync_file_written();
+}
+
+void Snapshots::log_end(const Job& job, const Result<void>& outcome) {
+  if (outcome) return log_.notice(fmt::format("Background {} terminated with success", job.name()));
+  log_.warning(
+      fmt::format("Background {} error: {}", job.to_disk ? job.name() : "transfer",
+                  job.is_save ? dump_.explain_failed_save(outcome.error()) : outcome.error().message()));
 }
 
 void Snapshots::tell(Job& job, Result<void> outcome) {
-  // The file's name, for it is known only as long as the child is.
   if (job.on_file)
-    job.on_file({std::move(outcome), job.child != nullptr ? job.child->path() : std::string()});
+    job.on_file({std::move(outcome), job.path});
   else if (job.on_stream_end)
     job.on_stream_end(std::move(outcome));
 }

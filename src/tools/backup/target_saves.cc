@@ -48,7 +48,7 @@ class NodeSave {
     const bool awaits_rewrite = number("aof_rewrite_scheduled") == 1;
     if (has_failed("aof_last_write_status") || (awaits_rewrite && has_failed("aof_last_bgrewrite_status")))
       return Error(name_ + " cannot write its AOF. See that server's log");
-    // A new AOF is incomplete until its first rewrite has ended, and a child process can suspend fsyncs.
+    // A new AOF is incomplete until its first rewrite has ended, and a snapshot can suspend fsyncs.
     if (awaits_rewrite || number("aof_rewrite_in_progress") == 1 || number("rdb_bgsave_in_progress") == 1) {
       idle_since_.reset();
       return false;

@@ -288,18 +288,6 @@ TEST_F(Keys, IdleTimeGrowsUntilAKeyIsUsed) {
               testing::StartsWith("-ERR An LFU maxmemory policy is not selected"));
 }
 
-TEST_F(Keys, OnlyChangesCountAsAccessesWhileAChildRuns) {
-  run("SADD", "k", "a");
-  keyspace.context().has_child = true;
-  advance(5s);
-  for (const auto* words : {"SMEMBERS k", "TOUCH k", "SETNX k v", "SADD k a"}) {
-    line(words);
-    EXPECT_EQ(run("OBJECT", "IDLETIME", "k"), integer(5)) << words;
-  }
-  run("SADD", "k", "b");
-  EXPECT_EQ(run("OBJECT", "IDLETIME", "k"), integer(0));
-}
-
 TEST_F(Keys, FrequencyDecaysAMinuteAtATime) {
   ASSERT_TRUE(config.set("maxmemory-policy", "allkeys-lfu").has_value());
   keyspace.context().rules.access.lfu = true;

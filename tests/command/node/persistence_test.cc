@@ -25,8 +25,8 @@ TEST_F(Persistence, AFailedSaveSaysNoMoreThanThat) {
   EXPECT_EQ(run("BGSAVE"), "-ERR\r\n");
 }
 
-TEST_F(Persistence, NoSaveBesideAChild) {
-  snapshots.child = true;
+TEST_F(Persistence, NoSaveBesideASnapshot) {
+  snapshots.running = true;
   EXPECT_EQ(run("SAVE"), error("ERR Background save already in progress"));
   EXPECT_EQ(run("BGSAVE"), error("ERR Background save already in progress"));
   EXPECT_EQ(run("BGSAVE", "SCHEDULE"), error("ERR Background save already in progress"));
@@ -34,7 +34,7 @@ TEST_F(Persistence, NoSaveBesideAChild) {
 }
 
 TEST_F(Persistence, BesideARewriteASaveIsMadeAtOnceOrScheduled) {
-  snapshots.child = snapshots.facts.rewriting = true;
+  snapshots.running = snapshots.facts.rewriting = true;
   EXPECT_EQ(run("SAVE"), status("OK"));
   EXPECT_THAT(run("BGSAVE"), testing::StartsWith("-ERR Another child process is active (AOF?)"));
   EXPECT_EQ(run("BGSAVE", "SCHEDULE"), status("Background saving scheduled"));
@@ -163,20 +163,19 @@ TEST_F(Persistence, InfoWhileNothingHappens) {
   EXPECT_THAT(info(), Not(HasSubstr("loading_start_time")));
 }
 
-TEST_F(Persistence, InfoOfAChild) {
+TEST_F(Persistence, InfoOfARunningSnapshot) {
   PersistenceFacts& facts_shown = snapshots.facts;
   facts_shown.saving = true;
   facts_shown.saving_seconds = 7;
-  facts_shown.cow_peak = 3'000'000;
-  facts_shown.cow_now = 2'000'000;
-  facts_shown.cow_age_seconds = 2;
-  facts_shown.fork_percent = 12.5;
+  facts_shown.memory_peak = 3'000'000;
+  facts_shown.memory_now = 2'000'000;
+  facts_shown.percent_done = 12.5;
   facts_shown.keys_processed = 10;
   facts_shown.keys_total = 80;
   facts_shown.last_background_ok = false;
-  facts_shown.last_cow = 4096;
+  facts_shown.last_save_memory = 4096;
   EXPECT_THAT(info(),
-              HasSubstr("current_cow_peak:3000000\r\ncurrent_cow_size:2000000\r\ncurrent_cow_size_age:2\r\n"
+              HasSubstr("current_cow_peak:3000000\r\ncurrent_cow_size:2000000\r\ncurrent_cow_size_age:0\r\n"
                         "current_fork_perc:12.50\r\ncurrent_save_keys_processed:10\r\n"
                         "current_save_keys_total:80\r\n"));
   EXPECT_THAT(info(), HasSubstr("rdb_bgsave_in_progress:1\r\n"));
@@ -200,8 +199,8 @@ TEST_F(Persistence, InfoWhileItLoads) {
 }
 
 TEST_F(Persistence, ForksInStats) {
-  snapshots.facts.last_fork_micros = 321;
-  snapshots.facts.forks = 4;
+  snapshots.facts.last_start_micros = 321;
+  snapshots.facts.started = 4;
   EXPECT_THAT(run("INFO", "stats"), HasSubstr("latest_fork_usec:321\r\ntotal_forks:4\r\n"));
 }
 

@@ -77,7 +77,7 @@ def rows_by_name():
     return {name: list(dict.fromkeys(rows)) for name, rows in found.items()}
 
 
-def has_child(info):
+def has_snapshot(info):
     return b"current_save_keys_total:0\r" not in info
 
 
@@ -169,7 +169,7 @@ class Workload:
         replies = replies_to(client, [*pipeline, ["DEBUG", "SET-ACTIVE-EXPIRE", 1]])
         return [name for name, before, after in spans
                 if count_changes(replies[before]) != count_changes(replies[after])
-                or (name == b"pfcount" and has_child(replies[after]))]
+                or (name == b"pfcount" and has_snapshot(replies[after]))]
 
     def _prepare(self, episode, command, keys):
         """Returns the commands that create the keys, and those that call `command` directly, in a transaction or in a script."""

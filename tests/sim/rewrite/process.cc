@@ -50,14 +50,14 @@ struct Process::Effects {
   }
   void operator()(const fx::ClearOutdated&) const { disk.replaced.clear(); }
 
-  void operator()(const fx::ForkBase& effect) const {
+  void operator()(const fx::StartBase& effect) const {
     need_folder();
     if (process.child_) throw Broken{"a second child is forked"};
     if (process.is_loading_) throw Broken{"a base is begun of half a data set"};
     found.outcome = room_for_name();
     if (found.outcome) process.child_ = Child{effect.round, process.world_.data};
   }
-  void operator()(const fx::KillChild& effect) const {
+  void operator()(const fx::CancelSnapshot& effect) const {
     if (!effect.spares_snapshot || (process.child_ && process.child_->round)) process.kill_child();
   }
   void operator()(const fx::DropBase& effect) const { disk.remove(effect.path); }
@@ -118,7 +118,7 @@ append_only::RewriteInputs Process::facts() const {
           .file_name = kFileName,
           .growth = {.percentage = 100, .least = 8},
           .keeps_history = keeps_history_,
-          .has_child = child_.has_value(),
+          .has_snapshot = child_.has_value(),
           .is_loading = is_loading_,
           .is_in_transaction = is_in_transaction_,
           .follows_primary = follows_primary_,
@@ -196,9 +196,8 @@ void Process::end_new_data(bool loads) {
 void Process::kill_child() {
   const auto child = std::exchange(child_, std::nullopt);
   if (!child || !child->round) return;
-  posted_.emplace_back([this, round = *child->round] {
-    run(machine_.on_base_ended(round, {Error("killed"), ""}, facts()));
-  });
+  posted_.emplace_back(
+      [this, round = *child->round] { run(machine_.on_base_ended(round, {Error("killed"), ""}, facts())); });
 }
 
 void Process::advance_child() {

@@ -23,7 +23,7 @@ class Rewrites : public testing::Test {
   [[nodiscard]] RewriteInputs facts() const { return node; }
   void carry_out(const RewriteEffect& effect, RewriteResults& found) {
     const std::string name(name_of(effect));
-    if (name != "NoteDump" && name != "EndStalledChild") asked += (asked.empty() ? "" : " ") + name;
+    if (name != "NoteDump" && name != "EndStalledSnapshot") asked += (asked.empty() ? "" : " ") + name;
     if (name == inside) std::exchange(happens, [] {})();
     found = findings;
     if (name == fails) {
@@ -35,8 +35,8 @@ class Rewrites : public testing::Test {
     if (const auto* removal = std::get_if<fx::RemoveUnlisted>(&effect)) removed = removal->file.name;
     if (const auto* over = std::get_if<fx::StartOver>(&effect)) started_at = over->from;
     if (const auto* persist = std::get_if<fx::Persist>(&effect)) next = persist->next;
-    if (const auto* fork = std::get_if<fx::ForkBase>(&effect)) round = fork->round;
-    if (name == "ForkBase" || name == "KillChild") node.has_child = name == "ForkBase";
+    if (const auto* fork = std::get_if<fx::StartBase>(&effect)) round = fork->round;
+    if (name == "StartBase" || name == "CancelSnapshot") node.has_snapshot = name == "StartBase";
     if (name == "BeginStream" || name == "EndStream") node.stream.is_on = name == "BeginStream";
   }
 
@@ -52,7 +52,7 @@ class Rewrites : public testing::Test {
     return run(machine.on_cron(node.now, node));
   }
   std::string child_ends(const BaseOutcome& base = {{}, "temp"}) {
-    node.has_child = false;
+    node.has_snapshot = false;
     return run(machine.on_base_ended(round, base, node));
   }
   std::string child_fails() { return child_ends({Error("no room"), "temp"}); }
@@ -78,7 +78,7 @@ class Rewrites : public testing::Test {
     start();
     node.stream.has_error = true;
     node.stream.end = {100};
-    EXPECT_EQ(ask(), "KeepForeignFiles ForkBase");
+    EXPECT_EQ(ask(), "KeepForeignFiles StartBase");
     node.stream.end = {150};
   }
   [[nodiscard]] FilePhase phase() const { return machine.status().phase; }
@@ -108,7 +108,7 @@ class Rewrites : public testing::Test {
 TEST_F(Rewrites, TurningOnWritesAFirstBase) {
   EXPECT_EQ(
       run(machine.turn_on()),
-      "LockDir ReadManifest RestoreDir ReadManifest WriteManifest CreateIncrFile LookForOldFiles BeginStream ForkBase");
+      "LockDir ReadManifest RestoreDir ReadManifest WriteManifest CreateIncrFile LookForOldFiles BeginStream StartBase");
   EXPECT_EQ(reply.verdict, Verdict::kDone);
   EXPECT_EQ(child_ends(), "Persist");
   EXPECT_EQ(next_files(), "a.1.base.rdb a.1.incr.aof");
@@ -121,13 +121,13 @@ TEST_F(Rewrites, TurningOnInATransactionLeavesTheBaseToTheCron) {
   node.is_in_transaction = true;
   EXPECT_EQ(run(machine.turn_on()), "LockDir ReadManifest ResetDurable Say");
   EXPECT_TRUE(machine.status().is_scheduled);
-  EXPECT_TRUE(cron().ends_with("BeginStream ForkBase"));
+  EXPECT_TRUE(cron().ends_with("BeginStream StartBase"));
   EXPECT_FALSE(machine.status().is_scheduled);
 }
 
 TEST_F(Rewrites, TurningOnThatFailsAnywhereLeavesTheFileOff) {
   for (const char* effect :
-       {"LockDir", "ReadManifest", "RestoreDir", "WriteManifest", "CreateIncrFile", "ForkBase"}) {
+       {"LockDir", "ReadManifest", "RestoreDir", "WriteManifest", "CreateIncrFile", "StartBase"}) {
     fails = effect;
     run(machine.turn_on());
     EXPECT_EQ(reply.verdict, Verdict::kFailed) << effect;
@@ -145,13 +145,13 @@ TEST_F(Rewrites, AFirstBaseThatFailsRefusesNoWritesBeforeAnyWasPromised) {
 
 TEST_F(Rewrites, ALostFileIsTriedAgainUnderNewNames) {
   lose_file();
-  EXPECT_EQ(cron(), "RestoreDir KeepForeignFiles CreateIncrFile LookForOldFiles StartOver ForkBase");
+  EXPECT_EQ(cron(), "RestoreDir KeepForeignFiles CreateIncrFile LookForOldFiles StartOver StartBase");
   EXPECT_TRUE(machine.status().is_being_replaced);
   EXPECT_EQ(child_fails(), "MeasureSpace RefreshGates");
   EXPECT_EQ(machine.trouble(), "no room");
   EXPECT_FALSE(machine.status().is_being_replaced);
   EXPECT_EQ(cron(4s), "");
-  EXPECT_TRUE(cron(1s).ends_with("StartOver RemoveUnlisted ForkBase"));
+  EXPECT_TRUE(cron(1s).ends_with("StartOver RemoveUnlisted StartBase"));
   EXPECT_EQ(removed, "a.2.incr.aof");
   child_ends();
   EXPECT_EQ(next_files(), "a.2.base.rdb a.3.incr.aof");
@@ -170,20 +170,20 @@ TEST_F(Rewrites, FilesThatWereRemovedAreNoHistory) {
 TEST_F(Rewrites, AfterThreeFailuresAFirstBaseWaitsForRoomOrAMinuteOrTheOperator) {
   lose_file();
   for (int i = 0; i < 3; ++i) {
-    EXPECT_TRUE(cron(5s).ends_with("ForkBase"));
+    EXPECT_TRUE(cron(5s).ends_with("StartBase"));
     child_fails();
   }
   EXPECT_EQ(cron(5s), "MeasureSpace");
   findings.room = 1 << 20;
   EXPECT_EQ(cron(4s), "");
-  EXPECT_TRUE(cron(1s).ends_with("ForkBase"));
+  EXPECT_TRUE(cron(1s).ends_with("StartBase"));
   child_fails();
   EXPECT_EQ(cron(55s), "MeasureSpace");
-  EXPECT_TRUE(cron(5s).ends_with("ForkBase"));
+  EXPECT_TRUE(cron(5s).ends_with("StartBase"));
   child_fails();
   ask();
   EXPECT_EQ(reply.verdict, Verdict::kScheduled);
-  EXPECT_TRUE(cron().ends_with("ForkBase"));
+  EXPECT_TRUE(cron().ends_with("StartBase"));
 }
 
 TEST_F(Rewrites, AKilledFirstBaseIsNoFailure) {
@@ -208,7 +208,7 @@ TEST_F(Rewrites, AFirstBaseWhoseIncrementIsLostIsNotTrusted) {
 
 TEST_F(Rewrites, TheBaseIsPersistedWhenTheChildEndsBehindTheSwitch) {
   start();
-  EXPECT_EQ(ask(), "KeepForeignFiles WriteOut ForkBase SwitchIncrFile");
+  EXPECT_EQ(ask(), "KeepForeignFiles WriteOut StartBase SwitchIncrFile");
   EXPECT_EQ(reply.verdict, Verdict::kDone);
   EXPECT_EQ(switched(), "MeasureFiles");
   EXPECT_EQ(child_ends(), "Persist");
@@ -230,7 +230,7 @@ TEST_F(Rewrites, ABaseWaitsForTheSwitch) {
 TEST_F(Rewrites, AFailedSwitchEndsTheRound) {
   start();
   ask();
-  EXPECT_EQ(switched(Error("no room")), "Say KillChild");
+  EXPECT_EQ(switched(Error("no room")), "Say CancelSnapshot");
   EXPECT_EQ(said, "Can't write the AOF: no room");
   EXPECT_EQ(child_ends(), "DropBase");
   EXPECT_EQ(machine.status().failures, 1u);
@@ -253,8 +253,8 @@ TEST_F(Rewrites, NoIncrementIsBegunWithoutAChild) {
   fails = "WriteOut";
   EXPECT_EQ(ask(), "KeepForeignFiles WriteOut Say");
   EXPECT_EQ(reply.verdict, Verdict::kFailed);
-  fails = "ForkBase";
-  EXPECT_EQ(ask(), "KeepForeignFiles WriteOut ForkBase");
+  fails = "StartBase";
+  EXPECT_EQ(ask(), "KeepForeignFiles WriteOut StartBase");
   EXPECT_EQ(reply.verdict, Verdict::kFailed);
 }
 
@@ -264,10 +264,10 @@ TEST_F(Rewrites, ARewriteWaitsForTheAppenderAndThenForAnotherChild) {
   EXPECT_EQ(ask(), "AwaitIdle");
   EXPECT_EQ(reply.verdict, Verdict::kScheduled);
   node.stream.is_writing = false;
-  node.has_child = true;
+  node.has_snapshot = true;
   EXPECT_EQ(run(machine.on_idle(node)), "");
   EXPECT_EQ(cron(), "");
-  node.has_child = false;
+  node.has_snapshot = false;
   EXPECT_TRUE(cron().ends_with("SwitchIncrFile"));
 }
 
@@ -277,7 +277,7 @@ TEST_F(Rewrites, GrowthRewritesEverLessOftenAfterFailures) {
   node.base_size = 100;
   node.size = 250;
   for (int i = 0; i < 3; ++i) {
-    EXPECT_EQ(cron(), "Say KeepForeignFiles WriteOut ForkBase SwitchIncrFile");
+    EXPECT_EQ(cron(), "Say KeepForeignFiles WriteOut StartBase SwitchIncrFile");
     EXPECT_EQ(said, "Starting automatic rewriting of AOF on 150% growth");
     switched();
     child_fails();
@@ -319,13 +319,13 @@ TEST_F(Rewrites, AnEscapeIsDroppedWhenTheOldFileIsLostInsideItsLastWrite) {
 }
 
 TEST_F(Rewrites, WithTheFileOffTheFolderIsHeldForTheRewriteAlone) {
-  EXPECT_EQ(ask(), "LockDir ReadManifest WriteManifest ForkBase");
+  EXPECT_EQ(ask(), "LockDir ReadManifest WriteManifest StartBase");
   EXPECT_EQ(child_ends(), "Persist");
   EXPECT_EQ(next_files(), "a.1.base.rdb");
   EXPECT_EQ(persisted(), "UnlockDir NoteOwnFiles Say");
   ask();
   EXPECT_EQ(child_fails(), "UnlockDir");
-  for (const char* effect : {"LockDir", "ReadManifest", "WriteManifest", "ForkBase"}) {
+  for (const char* effect : {"LockDir", "ReadManifest", "WriteManifest", "StartBase"}) {
     fails = effect;
     EXPECT_TRUE(ask().ends_with("UnlockDir")) << effect;
     EXPECT_EQ(reply.verdict, Verdict::kFailed) << effect;
@@ -344,7 +344,7 @@ TEST_F(Rewrites, TurningOffDisownsTheChild) {
   start();
   ask();
   switched();
-  EXPECT_EQ(run(machine.turn_off(node)), "KillChild EndStream ResetDurable CloseDir");
+  EXPECT_EQ(run(machine.turn_off(node)), "CancelSnapshot EndStream ResetDurable CloseDir");
   EXPECT_EQ(child_ends(), "DropBase");
 }
 
@@ -355,7 +355,7 @@ TEST_F(Rewrites, AJobOfAnEarlierRoundIsWaitedForAndNotHeard) {
   run(machine.turn_on());
   EXPECT_EQ(cron(5s), "");
   EXPECT_EQ(persisted(), "");
-  EXPECT_TRUE(cron().ends_with("ForkBase"));
+  EXPECT_TRUE(cron().ends_with("StartBase"));
 }
 
 TEST_F(Rewrites, NewDataAreNotedBehindABaseThatTheLastSwitchPersists) {
@@ -376,7 +376,7 @@ TEST_F(Rewrites, NoBaseIsBegunWhileAPrimaryOwesData) {
   EXPECT_EQ(cron(), "");
   node.follows_primary = false;
   EXPECT_EQ(cron(),
-            "RefreshGates RestoreDir ReadManifest CreateIncrFile LookForOldFiles BeginStream ForkBase");
+            "RefreshGates RestoreDir ReadManifest CreateIncrFile LookForOldFiles BeginStream StartBase");
 }
 
 TEST_F(Rewrites, HistoryGoesOnlyOnceTheManifestSaysSo) {

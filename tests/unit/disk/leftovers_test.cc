@@ -80,6 +80,10 @@ TEST(UnfinishedNames, TellWhoseTheyAre) {
   for (const auto& [name, writer] : {
            Expected{"temp-123.rdb", 123},
            {"temp-sync-123.rdb", 123},
+           {"temp-sync-123-4.rdb", 123},
+           {"temp-snapshot-123-4.rdb", 123},
+           {"temp-snapshot-123-x.rdb", std::nullopt},
+           {"temp-123-4.rdb", std::nullopt},
            {"temp-1700000000.123.rdb", 123},
            {"temp-spill-a1B2c3", 0},
            {"dump.rdb", std::nullopt},

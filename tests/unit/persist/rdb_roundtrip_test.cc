@@ -173,16 +173,13 @@ TEST(RdbWriter, StopsAtTheFirstErrorOfItsSink) {
   }
 }
 
-TEST(RdbWriter, HandsOutPiecesAndTellsOfItsProgress) {
+TEST(RdbWriter, HandsOutPieces) {
   Keyspace keyspace{1, false, 3};
   set_string(keyspace.db(0), keyspace.db(0).ref("large"), std::string(3'000'000, 'x'));
   for (int i = 0; i < 3000; ++i) set_string(keyspace.db(0), keyspace.db(0).ref(std::to_string(i)), "v");
   StringSink sink;
-  std::vector<std::uint64_t> told;
-  ASSERT_TRUE(write_rdb(keyspace, {},
-                        {.compress = false, .progress = [&](auto keys) { told.push_back(keys); }}, sink));
+  ASSERT_TRUE(write_rdb(keyspace, {}, {.compress = false}, sink));
   EXPECT_LE(sink.largest, 65536U);
-  EXPECT_EQ(told, (std::vector<std::uint64_t>{1024, 2048, 3001}));
 }
 
 }  // namespace

@@ -12,12 +12,7 @@
 namespace skein {
 namespace {
 
-SystemFacts fine() {
-  return {.overcommit_memory = 1,
-          .somaxconn = 4096,
-          .huge_pages = "always [madvise] never",
-          .clock_source = "tsc"};
-}
+SystemFacts fine() { return {.somaxconn = 4096, .clock_source = "tsc"}; }
 
 std::vector<std::string> warnings(const SystemFacts& facts, std::string_view name = "port",
                                   std::string_view value = "1") {
@@ -34,14 +29,6 @@ TEST(SystemChecks, NothingIsSaidOfAMachineThatIsFineOrUnknown) {
 
 TEST(SystemChecks, EachTroubleIsNamed) {
   SystemFacts facts = fine();
-  facts.overcommit_memory = 0;
-  ASSERT_EQ(warnings(facts).size(), 1U);
-  EXPECT_NE(warnings(facts)[0].find("vm.overcommit_memory"), std::string::npos);
-  facts = fine();
-  facts.huge_pages = "[always] madvise never";
-  EXPECT_EQ(warnings(facts, "disable-thp", "no").size(), 1U);
-  EXPECT_TRUE(warnings(facts).empty());  // this process has them off
-  facts = fine();
   facts.clock_source = "hpet";
   EXPECT_EQ(warnings(facts).size(), 1U);
   EXPECT_TRUE(warnings(facts, "ignore-warnings", "THP slow-clocksource").empty());

@@ -9,6 +9,9 @@
 //
 // The owner hashes keys; where a bucket is split or merged it is asked again. Bit 0 of a stored pointer is
 // the owner's to use as a mark (the keyspace: "has an expiry"), readable without touching the entry.
+//
+// Bit 1 is a parity for snapshots. An entry is *pending* while its parity differs from the table's, so
+// flipping the table's parity makes all entries pending at once. New entries are not pending.
 #pragma once
 
 #include <algorithm>
@@ -68,13 +71,13 @@ class BucketTable {
   void swap(BucketTable& other) noexcept {
     std::swap(storage_, other.storage_);
     std::swap(size_, other.size_);
-    std::swap(marked_, other.marked_);
+    std::swap(marks_, other.marks_);
     std::swap(buckets_, other.buckets_);
     std::swap(capacity_, other.capacity_);
   }
 
   [[nodiscard]] std::size_t size() const { return size_; }
-  [[nodiscard]] std::size_t marked() const { return marked_; }
+  [[nodiscard]] std::size_t marked() const { return marks_ / kOneMarked; }
   [[nodiscard]] std::size_t bucket_count() const { return buckets_; }
   // A group is a bucket and, if it has been split at this table size, its other half. The number of groups is
   // a power of two, so the low bits of a hash select the group.
@@ -139,7 +142,7 @@ class BucketTable {
     if (buckets_ == 0) add_first_bucket(arrays);
     bucket_at(index_of(hash))->put(tag_of(hash), tag(entry, marked));
     ++size_;
-    marked_ += marked ? 1 : 0;
+    marks_ += marked ? kOneMarked : 0;
     if (size_ * 16 > std::size_t{buckets_} * kLoadTimes16) split_one(rehash, arrays);
   }
 
@@ -165,22 +168,25 @@ class BucketTable {
     while (buckets_ > 1 && size_ * 16 * 2 < std::size_t{buckets_} * kLoadTimes16) merge_one(arrays);
   }
 
-  // Puts another entry with the same key, or the same one with another mark, in a place.
-  void replace(Place place, T* entry, bool marked) {
-    marked_ -= Bucket::load(place.at_) & 1;
-    marked_ += marked ? 1 : 0;
+  // Puts another entry with the same key, or the same one with another mark, in a place. Returns whether the
+  // old one was pending.
+  bool replace(Place place, T* entry, bool marked) {
+    const std::uintptr_t old = Bucket::load(place.at_);
+    marks_ += (marked ? kOneMarked : 0) - (old & 1) * kOneMarked;
     Bucket::store(place.at_, tag(entry, marked));
+    return is_pending(old);
   }
 
-  // Takes the entry with this hash and address out; it is the caller's then.
+  // Takes the entry with this hash and address out; it is the caller's then. Returns whether it was pending.
   template <typename Arrays = HeapArrays>
-  void erase(std::uint64_t hash, const T* entry, Arrays&& arrays = {}) {
+  bool erase(std::uint64_t hash, const T* entry, Arrays&& arrays = {}) {
     Bucket* const head = bucket_at(index_of(hash));
     for (Bucket* bucket = head;;) {
       for (unsigned hits = bucket->matches(tag_of(hash)); hits != 0; hits &= hits - 1) {
         const int i = std::countr_zero(hits);
-        if (untag(bucket->slot(i)) != entry) continue;
-        marked_ -= bucket->slot(i) & 1;
+        const std::uintptr_t slot = bucket->slot(i);
+        if (untag(slot) != entry) continue;
+        marks_ -= (slot & 1) * kOneMarked;
         head->erase_from_chain(*bucket, i);
         --size_;
         if (size_ == 0) {
@@ -188,10 +194,32 @@ class BucketTable {
         } else if (buckets_ > 1 && size_ * 64 < std::size_t{buckets_} * kLoadTimes16) {
           merge_one(arrays);
         }
-        return;
+        return is_pending(slot);
       }
       SKEIN_ASSERT(bucket->chained());
       bucket = bucket->next();
+    }
+  }
+
+  // Makes all entries pending. Requires that none is.
+  void mark_pending() { marks_ ^= kParity; }
+  [[nodiscard]] bool is_pending(Place place) const { return is_pending(Bucket::load(place.at_)); }
+  // Returns whether the entry was pending. It is not pending afterwards, and nothing moves.
+  bool take_pending(Place place) { return take_pending_at(place.at_); }
+  // Takes and visits the pending entries of the bucket at `index`, without reading them. Returns the next
+  // index. It wraps around, because a merge can move a pending entry to an earlier bucket. The table must not
+  // be empty.
+  template <typename Visit>
+  std::uint32_t take_pending_in(std::uint32_t index, Visit&& visit) {
+    if (index >= buckets_) index = 0;
+    prefetch_ahead_of(index);
+    for (Bucket* bucket = bucket_at(index);; bucket = bucket->next()) {
+      for (unsigned used = bucket->in_use(); used != 0; used &= used - 1) {
+        const int i = std::countr_zero(used);
+        T* const entry = untag(bucket->slot(i));
+        if (take_pending_at(bucket->pointer(i))) visit(*entry);
+      }
+      if (!bucket->chained()) return index + 1;
     }
   }
 
@@ -308,7 +336,7 @@ class BucketTable {
         const std::uintptr_t slot = bucket->slot(i);
         // An unchanged bucket is not written to, so that its cache line stays clean.
         if (T* const moved = move(untag(slot)); moved != untag(slot))
-          Bucket::store(bucket->pointer(i), tag(moved, (slot & 1) != 0));
+          Bucket::store(bucket->pointer(i), reinterpret_cast<std::uintptr_t>(moved) | (slot & kFlags));
       }
       if (!bucket->chained()) return index + 1 < buckets_ ? index + 1 : 0;
     }
@@ -367,9 +395,20 @@ class BucketTable {
     if (source < buckets_) prefetch_entries(bucket_at(source));
   }
 
-  static T* untag(std::uintptr_t slot) { return reinterpret_cast<T*>(slot & ~std::uintptr_t{1}); }
-  static std::uintptr_t tag(T* entry, bool marked) {
-    return reinterpret_cast<std::uintptr_t>(entry) | (marked ? 1 : 0);
+  static constexpr std::uintptr_t kParity = 2;
+  static constexpr std::uintptr_t kFlags = kParity | 1;
+  static constexpr std::uint64_t kOneMarked = 4;
+
+  static T* untag(std::uintptr_t slot) { return reinterpret_cast<T*>(slot & ~kFlags); }
+  [[nodiscard]] std::uintptr_t tag(T* entry, bool marked) const {
+    return reinterpret_cast<std::uintptr_t>(entry) | (marks_ & kParity) | (marked ? 1 : 0);
+  }
+  [[nodiscard]] bool is_pending(std::uintptr_t slot) const { return ((slot ^ marks_) & kParity) != 0; }
+  bool take_pending_at(char* pointer) {
+    const auto low_byte = static_cast<std::uint8_t>(*pointer);
+    if (!is_pending(low_byte)) return false;
+    *pointer = static_cast<char>(low_byte ^ kParity);
+    return true;
   }
   // Tag 0 marks an empty slot.
   static std::uint8_t tag_of(std::uint64_t hash) {
@@ -565,12 +604,13 @@ class BucketTable {
     }
     storage_ = nullptr;
     buckets_ = capacity_ = 0;
-    size_ = marked_ = 0;
+    size_ = 0;
+    marks_ &= kParity;
   }
 
   void* storage_ = nullptr;  // Bucket[] or Bucket*[]
   std::uint64_t size_ = 0;
-  std::uint64_t marked_ = 0;
+  std::uint64_t marks_ = 0;  // The table's parity, plus kOneMarked for each marked entry.
   std::uint32_t buckets_ = 0;
   std::uint32_t capacity_ = 0;  // buckets there is memory for
 };

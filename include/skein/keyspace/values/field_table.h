@@ -64,7 +64,8 @@ class FieldTable final : public ValueObject {
   [[nodiscard]] std::unique_ptr<ValueObject> copy() const override;
   [[nodiscard]] std::size_t memory() const override;
   [[nodiscard]] std::size_t allocations() const override { return table_.size(); }
-  void discard_large_parts() const override;
+  void visit_parts(VisitPart visit) const override;
+  [[nodiscard]] std::unique_ptr<FrozenValue> freeze(std::size_t& memory) override;
   bool defragment_step(DefragCursor& cursor, Relocator& relocator) override;
   [[nodiscard]] ValueObject* relocate(Relocator& relocator) override {
     return relocate_bytes(relocator, sizeof *this);
@@ -76,7 +77,10 @@ class FieldTable final : public ValueObject {
  private:
   // One field in a single allocation: the lengths, the name, the value and an optional expiry time.
   class Record;
+  class Frozen;
 
+  // Frees a record that has left the table, or gives it to the reader if it was pending.
+  void discard(Record* record, bool was_pending);
   void track_expiry(const Record& record);
   void untrack_expiry(const Record& record);
 

@@ -71,15 +71,26 @@ class List final : public ValueObject {
   }
   [[nodiscard]] std::size_t pieces() const { return buffers_.size(); }
   [[nodiscard]] std::size_t compressed_pieces() const { return compressed_; }
+  // A snapshot can call these two in the middle of a command, so they leave the result of piece() valid.
   template <typename Take>
   void each_piece(Take&& take) const {
-    for (std::size_t i = 0; i < buffers_.size(); ++i) take(piece(i));
+    for (std::size_t i = 0; i < buffers_.size(); ++i) take(piece_to_save(buffers_[i]));
+  }
+  // Visits the pieces that have several elements and may exceed `bytes`, without reading the others.
+  template <typename Take>
+  void each_piece_above(std::size_t bytes, Take&& take) const {
+    for (std::size_t i = 0; i < buffers_.size(); ++i) {
+      const Buffer& buffer = buffers_[i];
+      if (buffer.count > 1 && (buffer.is_compressed() ? limits_.bytes : buffer.size()) > bytes)
+        take(piece_to_save(buffer));
+    }
   }
 
   [[nodiscard]] std::unique_ptr<ValueObject> copy() const override;
   [[nodiscard]] std::size_t memory() const override;
   [[nodiscard]] std::size_t allocations() const override { return buffers_.size(); }
-  void discard_large_parts() const override;
+  void visit_parts(VisitPart visit) const override;
+  [[nodiscard]] std::unique_ptr<FrozenValue> freeze(std::size_t& memory) override;
   bool defragment_step(DefragCursor& cursor, Relocator& relocator) override;
   [[nodiscard]] ValueObject* relocate(Relocator& relocator) override {
     return relocate_bytes(relocator, sizeof *this);
@@ -88,6 +99,8 @@ class List final : public ValueObject {
   bool fetch_part(std::span<const std::string_view> args, int step) const override;
 
  private:
+  class Frozen;
+
   struct Buffer {
     static constexpr std::uint32_t kCompressed = UINT32_MAX;
 
@@ -96,6 +109,9 @@ class List final : public ValueObject {
     std::uint32_t end;
     std::uint32_t capacity;
     std::uint32_t count;
+    // While the list is frozen, this is the buffer's original number counting from 1, or 0 if the buffer is
+    // new or has changed.
+    std::uint32_t position = 0;
     // A compressed buffer is marked by setting `begin` to kCompressed. Its data always starts at offset 0.
     [[nodiscard]] bool is_compressed() const { return begin == kCompressed; }
     [[nodiscard]] std::string_view view() const { return {memory + begin, end - begin}; }
@@ -110,6 +126,9 @@ class List final : public ValueObject {
   // Decompresses the buffer, and returns the offset of its element `inner` from its first element.
   [[nodiscard]] std::size_t seek_to_edit(std::size_t buffer, std::size_t inner);
   [[nodiscard]] static std::string_view decompressed(const Buffer& buffer);
+  [[nodiscard]] static Piece piece_to_save(const Buffer& buffer);
+  // Returns a buffer whose elements are about to change. Compressing or moving them is not a change.
+  Buffer& edit(std::size_t number);
 
   // Returns a buffer that holds a copy of `piece` and has no more capacity than that needs.
   Buffer create(const Piece& piece);

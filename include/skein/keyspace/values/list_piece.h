@@ -52,6 +52,13 @@ struct ListPiece {
     }
     return left > 0;
   }
+  // Calls `visit` with the text of each element.
+  template <typename Visit>
+  void each(Visit&& visit) const {
+    packed::Element::Scratch scratch;
+    for (const char* at = begin(); at != end(); at += packed::size_at(at))
+      visit(packed::read_element(at).bytes(scratch));
+  }
 };
 
 // Removes elements from `piece`, whose bytes are writable at `bytes`, and returns its new size. `indexes`

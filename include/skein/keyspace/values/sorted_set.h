@@ -58,6 +58,8 @@ class SortedSet final : public ValueObject {
   [[nodiscard]] std::unique_ptr<ValueObject> copy() const override;
   [[nodiscard]] std::size_t memory() const override;
   [[nodiscard]] std::size_t allocations() const override;
+  void visit_parts(VisitPart visit) const override;
+  [[nodiscard]] std::unique_ptr<FrozenValue> freeze(std::size_t& memory) override;
   bool defragment_step(DefragCursor& cursor, Relocator& relocator) override;
   [[nodiscard]] ValueObject* relocate(Relocator& relocator) override {
     return relocate_bytes(relocator, sizeof *this);

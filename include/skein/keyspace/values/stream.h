@@ -147,6 +147,13 @@ class Stream final : public ValueObject {
   void each_node(Take&& take) const {
     for (const Node& node : nodes_) take(node.first, node.bytes());
   }
+  // Calls `take` for the entries of a node that each_node() or a ValuePart has given.
+  template <typename Take>
+  static void each_entry_in(StreamId first_id, std::string_view listpack, Take&& take) {
+    for (Cursor cursor(first_id, listpack); cursor.next();) {
+      if (!cursor.is_deleted()) take(cursor.entry());
+    }
+  }
   struct NodeSummary {
     StreamId last;  // The last entry, which may be deleted.
     std::size_t live = 0;
@@ -159,6 +166,8 @@ class Stream final : public ValueObject {
   [[nodiscard]] std::unique_ptr<ValueObject> copy() const override;
   [[nodiscard]] std::size_t memory() const override;
   [[nodiscard]] std::size_t allocations() const override;
+  void visit_parts(VisitPart visit) const override;
+  [[nodiscard]] std::unique_ptr<FrozenValue> freeze(std::size_t& memory) override;
   bool defragment_step(DefragCursor& cursor, Relocator& relocator) override;
   [[nodiscard]] ValueObject* relocate(Relocator& relocator) override;
   // A stream cannot be moved bytewise, and Relocator::relocate_with needs the global operators.
@@ -167,10 +176,13 @@ class Stream final : public ValueObject {
 
  private:
   using Node = StreamNode;
-  // Keeps `node_memory_` up to date while a node is modified.
+  class Frozen;
+  // Must exist while a node is modified. It saves the node for a snapshot, and updates `node_memory_`.
   class NodeEdit {
    public:
     NodeEdit(Stream& stream, const Node& node) : total_(stream.node_memory_), node_(node) {
+      if (stream.frozen() != nullptr) [[unlikely]]
+        stream.save_for_snapshot(node);
       total_ -= node_.memory();
     }
     NodeEdit(const NodeEdit&) = delete;
@@ -184,7 +196,8 @@ class Stream final : public ValueObject {
   // Iterates over the entries of a node, including those marked as deleted.
   class Cursor {
    public:
-    explicit Cursor(const Node& node);
+    Cursor(StreamId first, std::string_view listpack);
+    explicit Cursor(const Node& node) : Cursor(node.first, node.bytes()) {}
     bool next();
     void to_end() { next_ = list_.end(); }
     bool previous();
@@ -218,6 +231,8 @@ class Stream final : public ValueObject {
   void mark_deleted(std::size_t node, std::size_t offset);
   void push_node(StreamId first, std::string bytes);
   void drop(std::size_t node);
+  // Copies the node to the stream's reader, if that has not read it yet.
+  void save_for_snapshot(const Node& node);
   void update_first_id();
   // Trims within the first node, and may leave it without live entries. Returns the number of entries
   // removed.

@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include <skein/base/function_ref.h>
 #include <skein/base/memory.h>
 #include <skein/base/relocator.h>
 
@@ -24,6 +25,11 @@ struct DefragCursor {
   std::string group;
   std::string consumer;
 };
+
+// frozen_value.h defines these two.
+class FrozenValue;
+struct ValuePart;
+using VisitPart = FunctionRef<void(const ValuePart&)>;
 
 class ValueObject {
  public:
@@ -40,8 +46,13 @@ class ValueObject {
   [[nodiscard]] virtual std::size_t memory() const = 0;
   // What freeing it costs, in allocations: many are better freed where nobody waits (Database::discard).
   [[nodiscard]] virtual std::size_t allocations() const = 0;
-  // Calls discard_pages() for large parts that no other value shares. The value is unusable afterwards.
-  virtual void discard_large_parts() const {}
+
+  // A value that can be serialized in parts overrides these two. visit_parts() visits all parts now. freeze()
+  // returns a reader of the same parts, and adds the memory that the reader keeps to `memory`.
+  virtual void visit_parts(VisitPart /*visit*/) const {}
+  [[nodiscard]] virtual std::unique_ptr<FrozenValue> freeze(std::size_t& memory);
+  // Returns the reader, or null if the value is not frozen. A frozen value must not be moved or destroyed.
+  [[nodiscard]] FrozenValue* frozen() const { return frozen_; }
 
   // Defragments a small part of the value, such as one bucket, and advances `cursor`. Returns false at the
   // end. The value may change between steps, so every cursor must be safe.
@@ -64,6 +75,10 @@ class ValueObject {
     relocator.relocate(moved, size);
     return moved;
   }
+
+ private:
+  friend class FrozenValue;
+  FrozenValue* frozen_ = nullptr;
 };
 
 }  // namespace skein

@@ -60,13 +60,15 @@ class Layer {
   [[nodiscard]] std::string_view bitmap() const {
     return {reinterpret_cast<const char*>(bitmap_), info_.bytes};
   }
-  // Requires that the bytes fit into the bitmap.
+  // Requires that the bytes fit into the bitmap. Use Filter::write() for a filter that may be frozen.
   void write(std::size_t offset, std::string_view bytes);
   void set_items(std::uint64_t items) { info_.items = items; }
 
   [[nodiscard]] bool contains(ItemHash hash) const;
-  // Sets the item's bits, and returns whether one of them was clear.
-  bool add(ItemHash hash);
+  // Sets the item's bits. Requires !contains(hash).
+  void add(ItemHash hash);
+  // Visits the offsets of the bytes that add() would change.
+  void each_offset(ItemHash hash, FunctionRef<void(std::size_t)> visit) const;
   void prefetch(ItemHash hash, std::uint64_t bits) const;
   void defragment(Relocator& relocator) { relocator.relocate(bitmap_, info_.bytes); }
 
@@ -86,11 +88,13 @@ class Filter final : public ValueObject {
   [[nodiscard]] std::span<const Layer> layers() const { return layers_; }
   [[nodiscard]] std::span<Layer> layers() { return layers_; }
   // Returns the sum of one member over all layers.
-  [[nodiscard]] std::uint64_t total(std::uint64_t LayerInfo::*member) const;
+  [[nodiscard]] std::uint64_t total(std::uint64_t LayerInfo::* member) const;
 
   [[nodiscard]] bool contains(ItemHash hash) const;
   enum class Added : std::uint8_t { kNew, kPresent, kNeedsLayer };
   [[nodiscard]] Added add(ItemHash hash);
+  // Overwrites a part of a layer's bitmap, into which the bytes must fit.
+  void write(std::size_t layer, std::size_t offset, std::string_view bytes);
   // Returns nullopt if another layer would exceed the limits.
   [[nodiscard]] std::optional<LayerInfo> plan_next_layer() const;
   Layer& add_layer(const LayerInfo& info) { return layers_.emplace_back(info); }
@@ -98,6 +102,8 @@ class Filter final : public ValueObject {
   [[nodiscard]] std::unique_ptr<ValueObject> copy() const override;
   [[nodiscard]] std::size_t memory() const override;
   [[nodiscard]] std::size_t allocations() const override;
+  void visit_parts(VisitPart visit) const override;
+  [[nodiscard]] std::unique_ptr<FrozenValue> freeze(std::size_t& memory) override;
   bool defragment_step(DefragCursor& cursor, Relocator& relocator) override;
   [[nodiscard]] ValueObject* relocate(Relocator& relocator) override {
     return relocate_bytes(relocator, sizeof *this);

@@ -2,8 +2,8 @@
 //
 // The file formats and the RewriteMachine are in skein/append_only, and this layer performs their I/O. The
 // AOF receives the replication stream: a primary's own writes, or the writes that a replica gets from its
-// primary. During a rewrite, a child process writes the base file while new writes go to a new incremental
-// file.
+// primary. During a rewrite, a background snapshot writes the base file while new writes go to a new
+// incremental file.
 #pragma once
 
 #include <functional>

@@ -26,6 +26,8 @@ struct DescriptorRoom {
 // How many descriptors there may be now.
 [[nodiscard]] std::uint64_t descriptor_limit();
 
+[[nodiscard]] std::uint64_t resident_bytes();
+
 // Another one after each start of the machine; empty where the system tells none.
 [[nodiscard]] std::string boot_id();
 [[nodiscard]] std::string host_name();

@@ -17,9 +17,7 @@ struct Settings;
 
 // Nothing: it could not be read.
 struct SystemFacts {
-  std::optional<std::int64_t> overcommit_memory;  // vm.overcommit_memory
-  std::optional<std::int64_t> somaxconn;          // net.core.somaxconn
-  std::optional<std::string> huge_pages;          // "[always] madvise never"
+  std::optional<std::int64_t> somaxconn;  // net.core.somaxconn
   std::optional<std::string> clock_source;
   std::optional<std::uint64_t> container_memory_limit = {};
   std::optional<std::uint64_t> physical_memory = {};

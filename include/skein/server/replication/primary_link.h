@@ -49,7 +49,7 @@ class PrimaryLink final : public std::enable_shared_from_this<PrimaryLink>, publ
     Dispatcher& dispatcher;
     ReplicationLog& log;  // gets the primary's bytes unchanged
     const History& history;
-    Snapshots& snapshots;  // a child of ours has no business beside a full sync
+    Snapshots& snapshots;  // a snapshot of ours has no business beside a full sync
     Loading& loading;
     Log& logger;
     NodeFacts& facts;
@@ -116,6 +116,8 @@ class PrimaryLink final : public std::enable_shared_from_this<PrimaryLink>, publ
   // On a synchronous link, sends an acknowledgement if AckPacer finds one due. Call it at each cluster tick
   // too.
   void acknowledge_progress();
+  // Continues to apply the stream after a pause, without waiting for the cron.
+  void resume();
   void on_cron(Now now);
   // In its place while the stream is not read: the primary hears from this node, and its silence does not
   // count.
@@ -216,7 +218,7 @@ class PrimaryLink final : public std::enable_shared_from_this<PrimaryLink>, publ
   bool reading_ = false;
   bool executing_later_ = false;
   bool registered_ = false;
-  bool is_sending_dataset_ = false;  // The snapshot child is writing for SendDataset.
+  bool is_sending_dataset_ = false;  // The snapshot is being written for SendDataset.
   // Bytes of the handshake and of payloads. The stream's bytes are read into its own buffer.
   std::vector<char> buffer_;
   std::unique_ptr<JobThread> jobs_;

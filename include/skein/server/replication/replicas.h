@@ -213,8 +213,8 @@ class Replicas {
   [[nodiscard]] seconds diskless_delay() const;
   void drop_earlier_links(const Follower& follower);
   [[nodiscard]] bool begin(const FullSyncPlan::Start& start);
-  [[nodiscard]] Result<void> begin_child(const FullSyncPlan::Start& start,
-                                         const std::shared_ptr<SyncSnapshot>& snapshot);
+  [[nodiscard]] Result<void> begin_snapshot(const FullSyncPlan::Start& start,
+                                            const std::shared_ptr<SyncSnapshot>& snapshot);
   void attach(Follower& follower, const std::shared_ptr<SyncSnapshot>& snapshot);
   void on_file_written(const std::shared_ptr<SyncSnapshot>& snapshot, const Snapshots::FileOutcome& outcome);
   void on_stream_bytes(SyncSnapshot& snapshot, std::string_view bytes);
@@ -289,7 +289,7 @@ class Replicas {
   bool has_told_module_peers_ = false;
   std::uint64_t module_state_ = 0;  // A hash of the replicas' state at the last refresh_module_peers().
   std::uint64_t oldest_peer_assignments_ = parts_.config->oldest_peer_assignments;
-  std::shared_ptr<SyncSnapshot> current_;             // whose child runs
+  std::shared_ptr<SyncSnapshot> current_;             // which is being written
   std::vector<std::unique_ptr<Follower>> followers_;  // in the order they came
   asio::steady_timer held_timer_;
   bool held_timer_set_ = false;

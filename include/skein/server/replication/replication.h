@@ -78,6 +78,7 @@ class Replication final : public ReplicationActions,
   void stop_following() override;
   void serve_replica(Session& session, const SyncRequest& request) override;
   void on_acknowledged(Session& session, ReplOffset offset, std::optional<ReplOffset> aof) override;
+  void resume_primary_stream();
   void acknowledge_to_primary() override;
   [[nodiscard]] std::string_view listener_key() const override;
   void on_primary_oldest_peer(PeerAge age) override { primary_oldest_peer_ = age; }

@@ -1,6 +1,7 @@
 // Snapshots of the data set: SAVE, BGSAVE, save points, and the snapshot a full sync sends.
 //
-// Owns the child process; there is at most one. The format of a snapshot is left to `persist`.
+// At most one runs in the background (docs/internals/snapshots.md). The format of a snapshot is left to
+// `persist`.
 #pragma once
 
 #include <bitset>
@@ -17,7 +18,8 @@
 #include <skein/disk/descriptor.h>
 #include <skein/persist/rdb_writer.h>
 #include <skein/server/snapshots/dump_file.h>
-#include <skein/server/snapshots/snapshot_child.h>
+#include <skein/server/snapshots/snapshot_memory_guard.h>
+#include <skein/server/snapshots/snapshot_plan.h>
 #include <skein/services/snapshot_actions.h>
 
 namespace skein {
@@ -26,6 +28,7 @@ class Config;
 class Keyspace;
 class Loading;
 class Log;
+class SnapshotRunner;
 struct SavePoint;
 
 class Snapshots final : public SnapshotActions {
@@ -37,8 +40,12 @@ class Snapshots final : public SnapshotActions {
     [[nodiscard]] virtual RdbFacts snapshot_facts() const = 0;
     // stop-writes-on-bgsave-error may have to act or to cease.
     virtual void on_save_status_changed() = 0;
-    // A child writes from now on; forking it took so long.
-    virtual void on_forked(pid_t child, microseconds took) = 0;
+    // Returns a time that changes whenever the event loop executes commands.
+    [[nodiscard]] virtual MonoTime last_turn() const = 0;
+    // Blocks or resumes the writes of clients and of a primary.
+    virtual void pause_writes(bool on) = 0;
+    // Frees these tables, and whatever the keyspace has discarded, on another thread.
+    virtual void free_later(std::vector<DetachedTables> tables) = 0;
     // Closes the file, if it is open, on another thread.
     virtual void close_later(Descriptor file) = 0;
     // A full sync of a replica has replaced this node's RDB file.
@@ -54,18 +61,18 @@ class Snapshots final : public SnapshotActions {
   Result<void> save() override;
   [[nodiscard]] bool is_saving() const override;
   [[nodiscard]] bool is_rewriting() const;
-  [[nodiscard]] bool has_child() const override { return job_ != nullptr; }
-  void end_stalled_child() override;
+  [[nodiscard]] bool is_running() const override { return job_ != nullptr; }
+  void end_stalled_snapshot() override;
   Result<void> save_in_background() override;
   void schedule_save() override { scheduled_ = true; }
   Cancelled cancel_save() override;
   Result<void> reload(const Reload& how) override;
   void on_flushed_all() override;
 
-  // There is at most one child, and none begins with data that a call has changed halfway.
-  [[nodiscard]] bool may_fork() const;
+  // Only one snapshot runs at a time, and none begins with data that a call has changed halfway.
+  [[nodiscard]] bool may_start() const;
 
-  // For full syncs. The outcome comes once, on the event loop. Ask may_fork first.
+  // For full syncs. The outcome comes once, on the event loop. Ask may_start first.
   //
   // To a file: dbfilename itself unless `temporary`; `path` is what was written. If `is_optional`, a failure
   // does not stop writes.
@@ -85,34 +92,44 @@ class Snapshots final : public SnapshotActions {
   // Keeps save points from starting a save before this time. A later call replaces the time.
   void defer_save_points(MonoTime until) { save_points_deferred_until_ = until; }
   // The base of the append-only file: everything, in `folder`, which ends with '/'. The caller gives the file
-  // its name: should this process die, its child may come to an end when another one is at work there.
+  // its name.
   Result<void> rewrite_base(const std::string& folder, std::function<void(FileOutcome)> done);
   // Writes a base like rewrite_base, but is finished when it returns.
   Result<void> write_base(const std::string& path);
   // Whether a base that is begun now consists of a snapshot, and not of commands.
   [[nodiscard]] bool base_is_snapshot() const;
-  // As a stream: `on_bytes` gets pieces of some 64 KiB as the child writes them. While `want_more`
-  // is false nothing is read, and the child waits: resume_stream goes on.
+  // As a stream: `on_bytes` gets pieces of some 64 KiB as they are written. While `want_more`
+  // is false nothing is read, and the walk waits: resume_stream goes on.
   struct StreamReader {
     std::function<void(std::string_view)> on_bytes;
     std::function<bool()> want_more;
     std::function<void(Result<void>)> on_end;
-    std::function<void()> drop_hung = {};  // others wait for the child; may lead to kill_child
+    std::function<void()> drop_hung = {};  // Others wait for this snapshot. It may call cancel().
   };
   // If `slots` is not empty, the stream has only the keys of those slots, as commands.
   Result<void> snapshot_to_stream(const RdbWriteOptions& what, StreamReader reader,
                                   std::span<const Slot> slots = {});
   void resume_stream();
-  // Ends the child if there is one; its outcome is an error. Its temporary file is gone.
-  void kill_child();
+  // Ends the running snapshot, if there is one, and deletes its temporary file. Its outcome is an error.
+  void cancel();
 
-  // Save points, scheduled saves, the child's progress. From the cron.
+  // Returns the memory of the running snapshot, including an upper bound for the flushed keys that it keeps.
+  [[nodiscard]] std::size_t memory() const;
+  // Cancels the running snapshot or pauses writes if the container's limit requires that. Call it before
+  // commands run.
+  void guard_memory() {
+    if (job_ != nullptr) [[unlikely]]
+      check_memory();
+  }
+  [[nodiscard]] bool pauses_writes() const { return pauses_writes_; }
+
+  // Save points, scheduled saves, and progress in the log. From the cron.
   void on_cron(MonoTime now);
   // The gate of stop-writes-on-bgsave-error.
   [[nodiscard]] bool refuses_writes() const;
   // Returns why the last snapshot failed, or an empty string.
   [[nodiscard]] const std::string& last_error() const { return last_error_; }
-  // Saves in the foreground; `dbfilename` holds everything when it returns. There is no child.
+  // Saves in the foreground; `dbfilename` holds everything when it returns. No save may be running.
   Result<void> save_now();
   // The file data is loaded from and saved to.
   [[nodiscard]] std::string path() const { return dump_.path(); }
@@ -120,7 +137,6 @@ class Snapshots final : public SnapshotActions {
   void look_at_place() { dump_.look_at_place(); }
   // The file that a start loads: path(), or the whole copy beside a mounted file whose writer was killed.
   [[nodiscard]] std::string find_dump() { return dump_.find_dump(); }
-  [[nodiscard]] bool is_child(pid_t process) const;
   [[nodiscard]] DumpOrigins& dumps() { return dump_.origins(); }
   // Keeps a copy of the RDB file at `path`, which a full sync replaces, unless it is this server's own.
   [[nodiscard]] Result<void> make_room(const std::string& path) { return dump_.make_room(path); }
@@ -144,15 +160,21 @@ class Snapshots final : public SnapshotActions {
 
   SnapshotPlan plan_slots(std::span<const Slot> slots);
   [[nodiscard]] DumpTarget target_of_copies() const;
-  [[nodiscard]] SnapshotPlan plan(const RdbWriteOptions& what, std::string_view title) const;
+  [[nodiscard]] SnapshotPlan plan(const RdbWriteOptions& what) const;
   [[nodiscard]] SnapshotPlan base_plan() const;
-  [[nodiscard]] SnapshotChild::Hooks child_hooks();
-  void tell_progress(Job& job);
+  [[nodiscard]] double share_done() const;
+  [[nodiscard]] std::optional<std::int64_t> seconds_left(MonoTime now) const;
+  void tell_progress(MonoTime now);
+  void check_memory();
+  void cancel_for_memory(SnapshotShortage shortage);
+  void set_write_pause(bool on);
+  void drop_job(std::string_view why);
+  void note_installed(const Job& job);
   Error refuse_without_name(std::string_view what);
-  void begin(std::unique_ptr<SnapshotChild> child, bool is_base = false);
-  Job take_job();
-  void on_end(Child::Ending ending);
-  void log_end(const Job& job, const Child::Ending& ending);
+  void begin(MonoTime begun, std::string path = {}, bool is_base = false);
+  Job take_job(bool is_complete);
+  void on_end(Result<void> outcome);
+  void log_end(const Job& job, const Result<void>& outcome);
   static void tell(Job& job, Result<void> outcome);
   [[nodiscard]] const SavePoint* due_point(MonoTime now) const;
   [[nodiscard]] bool is_own_turn(const SavePoint& due, MonoTime now);
@@ -165,7 +187,15 @@ class Snapshots final : public SnapshotActions {
   Log& log_;
   Owner& owner_;
   DumpFile dump_;
+  std::unique_ptr<SnapshotRunner> runner_;
   std::unique_ptr<Job> job_;
+  SnapshotMemoryGuard memory_guard_;
+  bool pauses_writes_ = false;
+  // What the container's limit has done to the latest snapshot, and when.
+  SnapshotShortage shortage_ = SnapshotShortage::kNone;
+  MonoTime shortage_at_{};
+  bool is_save_cancelled_ = false;  // The last save was cancelled for lack of memory, which stops no writes.
+  std::optional<LargeSnapshot> large_snapshot_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   Now last_save_;
   MonoTime last_try_{};
@@ -178,14 +208,14 @@ class Snapshots final : public SnapshotActions {
   std::uint64_t completed_saves_ = 0;
   std::int64_t last_seconds_ = -1;
   std::uint64_t saves_ = 0;
-  std::uint64_t last_cow_ = 0;
+  std::uint64_t last_peak_ = 0;
   // The results of writing AOF base files.
   bool base_ok_ = true;
   std::int64_t last_base_seconds_ = -1;
   std::uint64_t bases_ = 0;
-  std::uint64_t last_base_cow_ = 0;
-  std::int64_t fork_micros_ = 0;
-  std::uint64_t forks_ = 0;
+  std::uint64_t last_base_peak_ = 0;
+  std::int64_t start_micros_ = 0;
+  std::uint64_t started_ = 0;
 };
 
 }  // namespace skein

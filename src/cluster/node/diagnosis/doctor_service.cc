@@ -14,7 +14,7 @@ namespace skein::doctor {
 
 namespace {
 
-// Any fork, slow command or busy disk takes this long now and then.
+// Any slow command or busy disk takes this long now and then.
 constexpr milliseconds kLowNodeTimeout{1000};
 
 Findings state_fail(const Patient& p) {

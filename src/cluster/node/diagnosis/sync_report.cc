@@ -27,7 +27,7 @@ constexpr std::string_view kInSyncState = "in-sync";
 constexpr std::string_view kStalledState = "stalled";
 constexpr std::string_view kStallCause = "made no progress while writes waited for it";
 constexpr std::string_view kStallFix =
-    "Check SLOWLOG GET and LATENCY LATEST there for a slow read, script or fork, and check its host and network. "
+    "Check SLOWLOG GET and LATENCY LATEST there for a slow read or script, and check its host and network. "
     "It rejoins by itself, but later after each repeated stall";
 constexpr std::string_view kSyncOverride =
     "If that is impossible, run CLUSTER FAILOVER TAKEOVER on the node of the shard that has the most data. "

@@ -21,7 +21,7 @@ constexpr milliseconds kAckSilence{1400};
 constexpr milliseconds kDelayedAck{150};
 constexpr int kDelayFactor = 3;
 // A replica is slow once its delays add up to this, and until it has had none for as long. Delays that take
-// less than one part in kToleratedShare of the time, such as those of a fork, do not add up.
+// less than one part in kToleratedShare of the time, such as those of a slow command, do not add up.
 constexpr milliseconds kSlowAfter{5000};
 constexpr int kToleratedShare = 8;
 

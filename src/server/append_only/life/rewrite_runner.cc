@@ -20,7 +20,7 @@ using append_only::Manifest;
 
 namespace {
 
-// Performs one step of installing a new base file, on the job thread. `base` is the file that the child
+// Performs one step of installing a new base file, on the job thread. `base` is the file that the snapshot
 // wrote.
 Result<void> do_install_step(const AofDirectory& folder, const BaseInstall& install,
                              const std::string& base) {
@@ -114,17 +114,16 @@ class RewriteRunner::Effects {
   }
   void operator()(const action::ClearOutdated&) { lock().clear_outdated(); }
 
-  void operator()(const action::ForkBase& effect) {
+  void operator()(const action::StartBase& effect) {
     found_.outcome = parts_.snapshots.rewrite_base(folder().path(), [owner = &owner_, round = effect.round](
                                                                         const Snapshots::FileOutcome& file) {
       owner->run(owner->machine_.on_base_ended(round, {file.written, file.path}, owner->facts()));
     });
   }
-  void operator()(const action::KillChild& effect) {
-    if (!effect.spares_snapshot || parts_.snapshots.persistence_facts().rewriting)
-      parts_.snapshots.kill_child();
+  void operator()(const action::CancelSnapshot& effect) {
+    if (!effect.spares_snapshot || parts_.snapshots.persistence_facts().rewriting) parts_.snapshots.cancel();
   }
-  void operator()(const action::EndStalledChild&) { parts_.snapshots.end_stalled_child(); }
+  void operator()(const action::EndStalledSnapshot&) { parts_.snapshots.end_stalled_snapshot(); }
   void operator()(const action::DropBase& effect) {
     std::error_code ignored;
     fs::remove(effect.path, ignored);
@@ -229,7 +228,7 @@ append_only::RewriteInputs RewriteRunner::facts() const {
                      .least = settings.auto_aof_rewrite_min_size},
           .keeps_history = settings.aof_disable_auto_gc,
           .base_is_rdb = parts_.snapshots.base_is_snapshot(),
-          .has_child = !parts_.snapshots.may_fork(),
+          .has_snapshot = !parts_.snapshots.may_start(),
           .is_loading = parts_.loading.is_loading(),
           .is_in_transaction = parts_.dispatcher.is_nesting(),
           .follows_primary = parts_.replication.follows_primary(),

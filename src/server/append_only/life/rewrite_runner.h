@@ -1,4 +1,4 @@
-// Executes the actions that the RewriteMachine requests, and reports back the results of the child process,
+// Executes the actions that the RewriteMachine requests, and reports back the results of the snapshot,
 // the AOF writer and the job thread. All decisions are made in skein/append_only/rewrite_machine.h.
 #pragma once
 

@@ -15,6 +15,7 @@ std::uint32_t gate_of(GateCause cause) {
     case GateCause::kManualFailover:
     case GateCause::kShutdown:
     case GateCause::kSlotHandover:
+    case GateCause::kSnapshotMemory:
     case GateCause::kBeingPromoted: return gate::kPauseWrite;
     case GateCause::kLoading:
     case GateCause::kHoldingBack: return gate::kLoading;

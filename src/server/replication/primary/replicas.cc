@@ -363,7 +363,7 @@ void Replicas::on_file_kept(std::optional<ReplOffset> until) {
 
 namespace {
 
-// In redis's words: while a stream is being made its readers still wait for the child.
+// In redis's words: while a stream is being made its readers still wait for the snapshot.
 std::string_view state_word(const Follower& follower) {
   switch (follower.phase()) {
     case Phase::kIntroducing:

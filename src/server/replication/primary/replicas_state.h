@@ -1,7 +1,7 @@
 // The state of Replicas: each replica with what it is sent, and the snapshots under way.
 //
 // A replica is sent, in this order: lines of the protocol, its snapshot (from a file, or as the
-// child writes it), what was moved from the log to a file meanwhile, the log. Files:
+// writer thread writes it), what was moved from the log to a file meanwhile, the log. Files:
 // replicas.cc introduces replicas, replicas_sync.cc has full syncs, replicas_send.cc the
 // sockets and limits, replicas_time.cc what happens by time, replicas_peers.cc what each can hold.
 #pragma once

@@ -20,7 +20,7 @@ using Arrival = FullSyncPlan::Arrival;
 
 namespace {
 
-// The bytes of a streamed snapshot that may wait here for the slowest replica before the child has to wait.
+// The bytes of a streamed snapshot that may wait here for the slowest replica before its writer has to wait.
 constexpr std::size_t kStreamAhead = 2 * 1024 * 1024;
 
 // From 7.0 on the data decides on the version, so that replicas of one family can share a snapshot.
@@ -74,7 +74,7 @@ void Replicas::plan_for(Follower& follower) {
                                             .takes_stream = replica.capable_of_eof,
                                             .wish = wish_of(follower),
                                             .since = read_boot_clock()},
-                                           parts_.snapshots.has_child(), log_holds_start);
+                                           parts_.snapshots.is_running(), log_holds_start);
   switch (arrival) {
     case Arrival::kJoins:
       notice("Waiting for end of BGSAVE for SYNC");
@@ -133,7 +133,7 @@ void Replicas::start_due() {
                                   static_cast<std::size_t>(settings.repl_diskless_sync_max_replicas)};
   while (plan_.waiting() > 0) {
     const MonoTime now = read_boot_clock();
-    const auto start = plan_.next_start(now, policy, !parts_.snapshots.may_fork());
+    const auto start = plan_.next_start(now, policy, !parts_.snapshots.may_start());
     // Replicas that have to wait are looked at again by the cron.
     if (!start || !pace_.may_start(now)) return;
     pace_.on_started(now);
@@ -167,7 +167,7 @@ bool Replicas::begin(const FullSyncPlan::Start& start) {
   auto snapshot = std::make_shared<SyncSnapshot>(start.kind, parts_.log.end());
   snapshot->version = rdb_version_for(parts_.keyspace, start.wish.audience);
   if (start.kind == Kind::kStream) snapshot->mark = random_.hex(40);
-  const auto begun = begin_child(start, snapshot);
+  const auto begun = begin_snapshot(start, snapshot);
   if (begun) {
     plan_.on_started(start, snapshot->at);
     current_ = snapshot;
@@ -187,14 +187,13 @@ bool Replicas::begin(const FullSyncPlan::Start& start) {
   return begun.has_value();
 }
 
-Result<void> Replicas::begin_child(const FullSyncPlan::Start& start,
-                                   const std::shared_ptr<SyncSnapshot>& snapshot) {
+Result<void> Replicas::begin_snapshot(const FullSyncPlan::Start& start,
+                                      const std::shared_ptr<SyncSnapshot>& snapshot) {
   const RdbWriteOptions options{.compress = parts_.config->rdbcompression,
                                 .checksum = parts_.config->rdbchecksum,
                                 .with_keys = start.wish.keys,
                                 .with_functions = start.wish.functions,
-                                .audience = start.wish.audience,
-                                .progress = {}};
+                                .audience = start.wish.audience};
   const std::weak_ptr alive(alive_);
   if (start.kind == Kind::kFile) {
     // The dump stays in the form that the settings say.
@@ -260,7 +259,7 @@ void Replicas::on_file_written(const std::shared_ptr<SyncSnapshot>& snapshot,
   for (const auto& follower : followers_) {
     if (follower->doomed || follower->snapshot != snapshot) continue;
     if (!snapshot->complete) {
-      if (!outcome.written) warning("SYNC failed. BGSAVE child returned an error");
+      if (!outcome.written) warning("SYNC failed. BGSAVE returned an error");
       doom(*follower);
       continue;
     }
@@ -348,7 +347,7 @@ void Replicas::finish_snapshot(Follower& follower) {
   }
 }
 
-// Ends the child if no replica waits for its snapshot any more. A file may be wanted by the user's save
+// Ends the snapshot if no replica waits for it any more. A file may be wanted by the user's save
 // points.
 void Replicas::abandon_unneeded_snapshot() {
   if (current_ == nullptr) return;
@@ -359,7 +358,7 @@ void Replicas::abandon_unneeded_snapshot() {
   if (current_->kind == Kind::kStream)
     warning("Diskless rdb transfer, last replica dropped, killing fork child.");
   current_.reset();
-  parts_.snapshots.kill_child();
+  parts_.snapshots.cancel();
 }
 
 }  // namespace skein

@@ -70,7 +70,7 @@ std::string_view Replicas::overdue(Follower& follower, MonoTime now) const {
       if (follower.awaits_acknowledgement) {
         return now - std::max(heard, follower.progress_at) > timeout ? "full sync" : "";
       }
-      // The child may be slow: that is not the replica's fault.
+      // The snapshot may be slow: that is not the replica's fault.
       const bool has_all_there_is =
           follower.head.empty() && follower.payload && follower.payload->behind() == 0;
       if (has_all_there_is) follower.progress_at = now;
@@ -93,7 +93,7 @@ void Replicas::cut_silent(MonoTime now) {
   }
 }
 
-// There is one child, and a stream goes no faster than its slowest replica.
+// There is one snapshot, and a stream goes no faster than its slowest replica.
 bool Replicas::is_hung(const Follower& follower, MonoTime now) const {
   if (follower.doomed || current_ == nullptr || follower.snapshot != current_ || !follower.payload)
     return false;

@@ -146,7 +146,7 @@ void FullSync::complete(std::function<void(Installed)> done) {
   end_snapshot();
   const auto on_saved = [self = weak_from_this()](const Snapshots::FileOutcome& saved) {
     if (const auto sync = self.lock()) {
-      // A shutdown kills the child. The old data must then stay, and any other cause leads to a retry.
+      // A shutdown cancels the snapshot. The old data must then stay, and any other cause leads to a retry.
       if (saved.path.empty())
         return sync->end({.outcome = Error("the copy of the old data was interrupted")});
       if (saved.written) sync->old_data_ = saved.path;
@@ -187,17 +187,17 @@ void FullSync::install() {
 // The second keyspace has the same seed, so entries keep their places.
 void FullSync::swap_in() {
   parts_.logger.notice("MASTER <-> REPLICA sync: Swapping active DB with loaded DB");
-  parts_.keyspace.context().events.tell_flushed(-1);
+  const auto uncounted = parts_.keyspace.context().unsaved.uncounted();
+  parts_.node.free_later(parts_.keyspace.flush(-1));
   for (int i = 0; i < parts_.keyspace.count(); ++i) parts_.keyspace.db(i).swap_content(beside_->db(i));
   parts_.logger.notice("MASTER <-> REPLICA sync: Discarding old DB in background");
 }
 
-// A child would bring the old data back to disk, or cost twice the memory, for nothing.
+// A snapshot would bring the old data back to disk, or cost twice the memory, for nothing.
 void FullSync::end_snapshot() {
-  if (!parts_.snapshots.has_child()) return;
-  parts_.logger.notice(
-      "Replica is about to load its primary's dataset: stopping the running snapshot child.");
-  parts_.snapshots.kill_child();
+  if (!parts_.snapshots.is_running()) return;
+  parts_.logger.notice("Replica is about to load its primary's dataset: stopping the running snapshot.");
+  parts_.snapshots.cancel();
 }
 
 Result<void> FullSync::open_file() {

@@ -228,7 +228,9 @@ void PrimaryLink::on_file_kept(std::optional<ReplOffset> until) {
 
 // CLIENT PAUSE and a synchronous failover keep the primary's writes waiting. The cron finds that the pause
 // has ended.
-bool PrimaryLink::is_paused() const { return parts_.facts.pause_until != MonoTime{} || awaits_failover(); }
+bool PrimaryLink::is_paused() const {
+  return parts_.facts.pause_until != MonoTime{} || awaits_failover() || parts_.snapshots.pauses_writes();
+}
 
 bool PrimaryLink::awaits_failover() const { return !token().empty() && parts_.node.holds_stream(token()); }
 
@@ -257,6 +259,10 @@ void PrimaryLink::on_cron(Now now) {
   if (link_.is_streaming() && stream_.has_work())
     link_.note_heard(now.mono);  // its socket is not read meanwhile
   handle(link_.on_tick(now.mono));
+}
+
+void PrimaryLink::resume() {
+  if (link_.is_streaming() && stream_.has_work() && !executing_later_) execute_later();
 }
 
 void PrimaryLink::keep_alive(MonoTime now) {
@@ -320,7 +326,7 @@ void PrimaryLink::carry_out(const link_effect::Connect&) {
 }
 
 void PrimaryLink::carry_out(const link_effect::Close&) {
-  if (std::exchange(is_sending_dataset_, false)) parts_.snapshots.kill_child();
+  if (std::exchange(is_sending_dataset_, false)) parts_.snapshots.cancel();
   if (socket_ != nullptr) socket_->close();
   socket_.reset();
   connected_ = reading_ = false;
@@ -442,7 +448,7 @@ void PrimaryLink::carry_out(const link_effect::TakeOverAnswered& effect) {
 void PrimaryLink::carry_out(const link_effect::SendDataset&) {
   if (socket_ == nullptr) return;
   // The primary is down until it has the data, so a running save or rewrite must not delay this.
-  parts_.snapshots.kill_child();
+  parts_.snapshots.cancel();
   // Returns this link while the connection that has asked is still open.
   const auto link = [weak = weak_from_this(), socket = std::weak_ptr(socket_)] {
     auto self = weak.lock();

@@ -91,11 +91,11 @@ TEST_F(Appending, NoSealsAndLeavesSyncingToTheSystem) {
 
 TEST_F(Appending, SyncsCanBeLeftOutWhileAChildWrites) {
   ASSERT_TRUE(start({{"appendonly", "yes"}, {"no-appendfsync-on-rewrite", "yes"}}));
-  stall_children();
+  stall_snapshots();
   ASSERT_EQ(say("SET a 1\nBGSAVE"), "+OK\r\n+Background saving started\r\n");
   tick_files(seconds{1});
   EXPECT_FALSE(is_syncing());
-  node_->snapshots.kill_child();
+  node_->snapshots.cancel();
   tick_files(seconds{1});
   EXPECT_TRUE(is_syncing());
 }
@@ -256,7 +256,7 @@ TEST_F(AppendingBesideAStuckDisk, UnderAlwaysOnlyRepliesThatTellOfTheChangeWait)
 
 TEST_F(AppendingBesideAStuckDisk, ASwitchThatFailsBehindTheChildsEndLeavesNoBase) {
   start_stuck("everysec");
-  run_until([&] { return !node_->snapshots.has_child(); });
+  run_until([&] { return !node_->snapshots.is_running(); });
   let_disk_answer();
   await_files();
   ASSERT_TRUE(has_logged("Can't write the AOF"));

@@ -148,11 +148,11 @@ TEST_F(LoadingADump, ReloadOfADamagedDumpCostsNoKey) {
 
 TEST_F(LoadingADump, ReloadEndsAChildThatWouldPutOlderDataOverItsSave) {
   ASSERT_TRUE(start());
-  stall_children();
+  stall_snapshots();
   say("SET a 1\nBGSAVE\nSET a 2\nCONFIG SET rdb-key-save-delay 0");
-  ASSERT_TRUE(node_->snapshots.has_child());
+  ASSERT_TRUE(node_->snapshots.is_running());
   ASSERT_EQ(say("DEBUG RELOAD"), kOk);
-  EXPECT_FALSE(node_->snapshots.has_child());
+  EXPECT_FALSE(node_->snapshots.is_running());
   EXPECT_EQ(values("a"), "2");
 }
 

@@ -26,7 +26,7 @@ class ReplacingData : public DrivenNode {
   void write_first_base() {
     run_until([&] {
       tick_files();
-      return node_->snapshots.has_child();
+      return node_->snapshots.is_running();
     });
     await_files();
   }

@@ -59,7 +59,7 @@ TEST_F(RewritingFiles, WritesOnBothSidesOfTheForkCountOnceAndInTheirDatabase) {
 
 TEST_F(RewritingFiles, AKillDuringTheRewriteLosesNothing) {
   start_with_one_write({{"appendonly", "yes"}, {"appendfsync", "always"}});
-  stall_children();
+  stall_snapshots();
   ASSERT_EQ(say("BGREWRITEAOF"), kStarted);
   ASSERT_EQ(say("INCR n"), ":2\r\n");
   EXPECT_EQ(say("BGREWRITEAOF"), "-ERR Background append only file rewriting already in progress\r\n");
@@ -80,7 +80,7 @@ TEST_F(RewritingFiles, OneThatIsAskedForInATransactionBeginsBehindIt) {
   EXPECT_EQ(info("aof_rewrite_scheduled"), "1");
   run_until([&] {
     tick_files();
-    return node_->snapshots.has_child();
+    return node_->snapshots.is_running();
   });
   await_files();
   EXPECT_EQ(files(), "2.base.rdb 2.incr.aof manifest");
@@ -118,7 +118,7 @@ TEST_F(RewritingFiles, AStartRemovesOldFilesAndTheBaseOfAKilledChild) {
 
 TEST_F(RewritingFiles, WhereTheNextIncrementCannotBeMadeTheOldOneIsWrittenOn) {
   start_with_one_write();
-  stall_children();
+  stall_snapshots();
   obstruct(kSecondIncrement);
   rewrite();
   EXPECT_TRUE(has_logged("Can't write the AOF: " + (folder_ / kSecondIncrement).string()));
@@ -157,7 +157,7 @@ TEST_F(RewritingFiles, WithTheFileOffItLeavesABaseForALaterStartAndNoLock) {
 
 TEST_F(RewritingFiles, AKillBeforeTheFirstBaseIsFinishedLeavesTheDumpInForce) {
   start_with_one_write({});
-  stall_children();
+  stall_snapshots();
   ASSERT_EQ(say("SAVE\nCONFIG SET appendonly yes\nINCR n"), "+OK\r\n+OK\r\n:2\r\n");
   EXPECT_EQ(values_after_kill(), "1");
 }

@@ -1,5 +1,4 @@
 // SAVE, BGSAVE and save points of a whole node, and the place that its dumps go to.
-#include <csignal>
 #include <string>
 
 #include "life/driven_node.h"
@@ -23,7 +22,7 @@ class SavingDumps : public DrivenNode {
   }
   bool begins_save(seconds later) {
     tick_files(later);
-    return node_->snapshots.has_child();
+    return node_->snapshots.is_running();
   }
   std::string values_after_kill(const std::string& keys, const std::string& dump = "dump.rdb") {
     const std::string failure = failure_of(start({{"dbfilename", dump}}));
@@ -31,7 +30,7 @@ class SavingDumps : public DrivenNode {
   }
 };
 
-TEST_F(SavingDumps, AChildSavesTheMomentOfItsForkAndLaterChangesStayUnsaved) {
+TEST_F(SavingDumps, ABackgroundSaveHasTheMomentOfItsStartAndLaterChangesStayUnsaved) {
   ASSERT_TRUE(start());
   ASSERT_EQ(say("MSET a 1 b 1\nBGSAVE\nSET a 2"), std::string(kOk) + kStarted + kOk);
   await_files();
@@ -41,9 +40,9 @@ TEST_F(SavingDumps, AChildSavesTheMomentOfItsForkAndLaterChangesStayUnsaved) {
   EXPECT_EQ(values_after_kill("a b"), "1 1");
 }
 
-TEST_F(SavingDumps, WhileAChildSavesNoOtherSaveBegins) {
+TEST_F(SavingDumps, WhileASnapshotRunsNoOtherSaveBegins) {
   ASSERT_TRUE(start({{"save", "1 1"}}));
-  stall_children();
+  stall_snapshots();
   ASSERT_EQ(say("MSET a 1 b 2\nBGSAVE"), std::string(kOk) + kStarted);
   EXPECT_EQ(say("SAVE"), "-ERR Background save already in progress\r\n");
   tick_files(seconds{2});
@@ -103,24 +102,56 @@ TEST_F(SavingDumps, AFailedSaveIsTriedAgainAfterFiveSecondsAndNoSooner) {
   const MonoTime before = read_boot_clock();
   fail_a_background_save();
   node_->snapshots.on_cron(before + seconds{5});
-  EXPECT_FALSE(node_->snapshots.has_child());
+  EXPECT_FALSE(node_->snapshots.is_running());
   EXPECT_TRUE(begins_save(seconds{6}));
   await_files();
   EXPECT_EQ(say("SET b 2"), kOk);
 }
 
-TEST_F(SavingDumps, AChildThatTheSystemKillsCountsAsAFailureAndLeavesTheOldDump) {
+TEST_F(SavingDumps, ACancelledSaveLeavesTheOldDumpAndTheNextOneHasAllKeys) {
   ASSERT_TRUE(start());
   ASSERT_EQ(say("SET a 1\nSAVE"), "+OK\r\n+OK\r\n");
-  stall_children();
-  ASSERT_EQ(say("SET a 2\nBGSAVE"), std::string(kOk) + kStarted);
+  const std::string old_dump = read_file("dump.rdb");
+  stall_snapshots();
+  ASSERT_EQ(say("MSET a 2 b 2\nBGSAVE\nSET a 3"), std::string(kOk) + kStarted + kOk);
   run_until([&] { return !names_in(".", "temp-").empty(); });
-  const pid_t child = std::stoi(names_in(".", "temp-").substr(5));
-  ASSERT_TRUE(node_->snapshots.is_child(child));
-  ::kill(child, SIGKILL);
+  node_->snapshots.cancel();
+  EXPECT_EQ(names_in("."), "dump.rdb log");
+  EXPECT_EQ(read_file("dump.rdb"), old_dump);
+  ASSERT_EQ(say("CONFIG SET rdb-key-save-delay 0"), kOk);
+  save_in_background();
+  EXPECT_EQ(values_after_kill("a b"), "3 2");
+}
+
+TEST_F(SavingDumps, AFailedCheckIsLoggedWithTheKeyAndLeavesTheOldDump) {
+  ASSERT_TRUE(start());
+  ASSERT_EQ(say("SET a 1\nSAVE"), "+OK\r\n+OK\r\n");
+  const std::string old_dump = read_file("dump.rdb");
+  ASSERT_EQ(say("SET a 2"), kOk);
+  ASSERT_TRUE(node_->snapshots.save_in_background());
+  node_->keyspace.context().observer->on_missed_change("victim");
   await_files();
-  EXPECT_TRUE(has_logged("Background saving terminated by signal 9"));
+  EXPECT_TRUE(has_logged("victim"));
   EXPECT_EQ(info("rdb_last_bgsave_status"), "err");
+  EXPECT_EQ(names_in("."), "dump.rdb log");
+  EXPECT_EQ(read_file("dump.rdb"), old_dump);
+  save_in_background();
+  EXPECT_EQ(values_after_kill("a"), "2");
+}
+
+TEST_F(SavingDumps, FlushedAndSwappedDatabasesAreSavedAsTheyWere) {
+  ASSERT_TRUE(start());
+  say("MSET a 1 b 1\nSELECT 1\nSET c 1\nBGSAVE\nSWAPDB 0 1\nFLUSHDB\nSELECT 0\nSET a 2");
+  await_files();
+  EXPECT_EQ(values_after_kill("a b c"), "1 1 -");
+}
+
+TEST_F(SavingDumps, ABackgroundSaveThatFindsNoRoomLeavesNoPartOfItsFile) {
+  ASSERT_TRUE(start({{"rdbcompression", "no"}}));
+  ASSERT_EQ(say("SET a 1\nSAVE\nSET a 2"), "+OK\r\n+OK\r\n+OK\r\n");
+  fill_disk();
+  save_in_background();
+  EXPECT_TRUE(has_logged("File too large"));
   EXPECT_EQ(names_in("."), "dump.rdb log");
   EXPECT_EQ(values_after_kill("a"), "1");
 }
@@ -136,12 +167,12 @@ TEST_F(SavingDumps, ASaveThatFindsNoRoomLeavesTheOldDumpAndNoPartOfTheNewOne) {
   EXPECT_EQ(values_after_kill("a"), "1");
 }
 
-TEST_F(SavingDumps, FlushallEndsTheChildAndWithSavePointsEmptiesTheDump) {
+TEST_F(SavingDumps, FlushallEndsTheSaveAndWithSavePointsEmptiesTheDump) {
   ASSERT_TRUE(start({{"save", "3600 1"}}));
   ASSERT_EQ(say("SET a 1\nSAVE"), "+OK\r\n+OK\r\n");
-  stall_children();
+  stall_snapshots();
   ASSERT_EQ(say("BGSAVE\nFLUSHALL"), std::string(kStarted) + kOk);
-  EXPECT_FALSE(node_->snapshots.has_child());
+  EXPECT_FALSE(node_->snapshots.is_running());
   EXPECT_EQ(info("rdb_last_bgsave_status"), "ok");
   EXPECT_EQ(values_after_kill("a"), "-");
 }

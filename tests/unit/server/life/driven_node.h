@@ -1,5 +1,5 @@
 // A whole node with what stands around one in use: clients that wait for their replies, replicas, a primary,
-// children that save, a disk that fails. Paths are relative to the node's folder.
+// background saves, a disk that fails. Paths are relative to the node's folder.
 #pragma once
 
 #include <unistd.h>
@@ -75,11 +75,11 @@ class DrivenNode : public ComponentsTest {
     return has_ended();
   }
 
-  // The child has ended, and so has what other threads do with its file.
+  // The snapshot has ended, and so has what other threads do with its file.
   void await_files() {
     run_until([&] {
       const AofStatus facts = node_->append_only.aof_status();
-      return !node_->snapshots.has_child() && !facts.is_rewriting_without_child && !facts.syncing &&
+      return !node_->snapshots.is_running() && !facts.is_rewriting_without_snapshot && !facts.syncing &&
              node_->jobs.pending() == 0;
     });
     run_ready();
@@ -90,8 +90,8 @@ class DrivenNode : public ComponentsTest {
     node_->snapshots.on_cron(read_boot_clock() + later);
     node_->append_only.on_cron(read_boot_clock() + later);
   }
-  // A child that is begun from now on, with a key to write, does not come to its end.
-  void stall_children() { ASSERT_EQ(say("CONFIG SET rdb-key-save-delay 100000000"), kOk); }
+  // A snapshot that is begun from now on, with a key to write, does not come to its end.
+  void stall_snapshots() { ASSERT_EQ(say("CONFIG SET rdb-key-save-delay 100000000"), kOk); }
   // SAVE and the last save fail, and the dump stays as it is.
   static void obstruct_saves() { obstruct("temp-" + std::to_string(::getpid()) + ".rdb"); }
   // The increment takes no more; the log does, and so does a base that is compressed.
@@ -125,7 +125,7 @@ class DrivenNode : public ComponentsTest {
       acknowledge(replica, offset());
       const auto replicas = node_->replication.replication_facts().replicas;
       return replicas.size() > facts.replicas.size() && replicas.back().has_data_set &&
-             !node_->snapshots.has_child();
+             !node_->snapshots.is_running();
     });
     replica.take();
     return replica;

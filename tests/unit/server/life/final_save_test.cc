@@ -31,11 +31,11 @@ TEST_F(LastSaving, WithoutSavePointsOnlyTheWordSaveLeavesADump) {
 
 TEST_F(LastSaving, AChildThatSavesOlderDataIsEndedFirst) {
   ASSERT_TRUE(start_saving());
-  stall_children();
+  stall_snapshots();
   ASSERT_EQ(say("SET a old\nBGSAVE\nSET a new"), "+OK\r\n+Background saving started\r\n+OK\r\n");
   ASSERT_EQ(say("CONFIG SET rdb-key-save-delay 0"), kOk);
   ASSERT_TRUE(shut_down());
-  EXPECT_FALSE(node_->snapshots.has_child());
+  EXPECT_FALSE(node_->snapshots.is_running());
   EXPECT_EQ(names_in("."), "dump.rdb log");
   ASSERT_TRUE(start());
   EXPECT_EQ(values("a"), "new");
@@ -117,7 +117,7 @@ TEST_F(LastSaving, WhatTheIncrementDoesNotTakeGoesIntoALastBase) {
 
 TEST_F(LastSaving, AFirstBaseThatIsNotFinishedIsWrittenAtTheEnd) {
   ASSERT_TRUE(start());
-  stall_children();
+  stall_snapshots();
   ASSERT_EQ(say("SET a 1\nCONFIG SET appendonly yes\nSET b 2"), "+OK\r\n+OK\r\n+OK\r\n");
   ASSERT_EQ(say("CONFIG SET rdb-key-save-delay 0"), kOk);
   ASSERT_TRUE(shut_down());

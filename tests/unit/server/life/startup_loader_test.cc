@@ -49,7 +49,7 @@ TEST_F(Starting, AppendfsyncThatIsSetDuringTheLoadLosesNoLaterWrite) {
     ASSERT_FALSE(node_->settings_effects.apply_config(change));
   }));
   EXPECT_FALSE(node_->append_only.aof_status().rewrite_scheduled);
-  // A child that is begun now does not come to its end.
+  // A snapshot that is begun now does not come to its end.
   ASSERT_EQ(ask("CONFIG SET rdb-key-save-delay 100000000"), "+OK\r\n");
   node_->append_only.on_cron(read_boot_clock());
   Caller& writer = connect();

@@ -170,9 +170,9 @@ TEST_F(ServingFullSync, TheChildIsEndedWhenItsLastReplicaHasGone) {
   ASSERT_EQ(run("DEBUG POPULATE 10"), "+OK");
   Wire& replica = ask_to_sync();
   ASSERT_EQ(code_of(replica.line()), "+FULLRESYNC");
-  EXPECT_TRUE(node_->snapshots.has_child());
+  EXPECT_TRUE(node_->snapshots.is_running());
   replica.hang_up();
-  EXPECT_TRUE(wait_for([&] { return !node_->snapshots.has_child(); }));
+  EXPECT_TRUE(wait_for([&] { return !node_->snapshots.is_running(); }));
 }
 
 TEST_F(ServingFullSync, AReplicaJoinsTheFileThatIsBeingWrittenForAnother) {

@@ -87,7 +87,9 @@ TEST_F(OwnProcess, AFileThatHasBeenFinishedStaysThen) {
   put("temp.rdb", "whole");
   EXPECT_EQ(in_child([] {
               catch_while_serving();
-              { const HalfWritten file("temp.rdb"); }
+              {
+                const HalfWritten file("temp.rdb");
+              }
               std::raise(SIGINT);
               std::raise(SIGINT);
             }),
@@ -202,7 +204,8 @@ TEST_F(OwnProcess, TheOomScoreFollowsTheRoleAndIsPutBack) {
               };
               apply("relative", OomScore::Role::kPrimary);
               apply("relative", OomScore::Role::kReplica);
-              apply("absolute", OomScore::Role::kChild);
+              (void)config_.set("oom-score-adj-values", "10 2000 0");
+              apply("absolute", OomScore::Role::kReplica);
               apply("no", OomScore::Role::kReplica);
             }),
             above(10) + above(200) + "1000 " + above(0) + "exit 0");

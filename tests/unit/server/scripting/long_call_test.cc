@@ -176,11 +176,11 @@ TEST_F(ALongCall, KeepsExpirySnapshotsAndEvictionAway) {
   wait_for([&] { return read_wall_clock() > began + milliseconds{20}; });
   EXPECT_EQ(node_->keyspace.context().now, began);
   EXPECT_EQ(keys(), 2U);
-  EXPECT_FALSE(node_->snapshots.may_fork());
+  EXPECT_FALSE(node_->snapshots.may_start());
   EXPECT_FALSE(node_->memory_owner->may_evict());
   let_it_end();
   wait_for([&] { return keys() == 1; });
-  EXPECT_TRUE(node_->snapshots.may_fork());
+  EXPECT_TRUE(node_->snapshots.may_start());
 }
 
 TEST_F(ALongCall, LetsAClientThatWaitsForAKeyBeServedOnlyAfterIt) {

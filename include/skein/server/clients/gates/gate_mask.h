@@ -22,6 +22,7 @@ enum class GateCause : std::uint8_t {
   kManualFailover,  // A manual cluster failover has paused writes.
   kShutdown,        // A shutdown has paused writes.
   kSlotHandover,    // An atomic slot migration has paused writes.
+  kSnapshotMemory,  // A snapshot has paused writes to stay within the container's memory limit.
   kBeingPromoted,
   kLoading,
   // This primary has lost its data, so it refuses reads despite cluster-allow-reads-when-down.

@@ -1,0 +1,62 @@
+// The thread that compresses a background snapshot's chunks and writes them to a file or a pipe.
+//
+// It sees only bytes. Nobody joins it, so a hung disk cannot stop the server. All functions are for the main
+// thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <skein/base/result.h>
+#include <skein/disk/descriptor.h>
+#include <skein/persist/snapshot_format.h>
+#include <skein/server/snapshots/snapshot_plan.h>
+
+namespace skein {
+
+class SnapshotWriter {
+ public:
+  // The walk waits while this many bytes are queued. Only changed keys make the queue longer.
+  static constexpr std::size_t kNormalQueue = std::size_t{4} << 20;
+
+  // `folder` is empty or ends with '/'. Without a `name`, the file gets a temporary one.
+  static Result<SnapshotWriter> to_file(const SnapshotPlan& plan, std::unique_ptr<ChunkWriter> format,
+                                        const std::string& folder, const std::string& name);
+  // The thread closes the pipe after it has set the outcome.
+  static Result<SnapshotWriter> to_pipe(const SnapshotPlan& plan, std::unique_ptr<ChunkWriter> format,
+                                        Descriptor pipe);
+
+  void add(std::deque<SnapshotChunk> chunks);
+  // Says that no more chunks follow. The thread then completes and installs the file.
+  void finish();
+
+  struct Cancelled {
+    std::shared_ptr<void> chunks;  // The caller decides where they are freed.
+    bool was_installed = false;    // The file has already replaced the RDB file.
+  };
+  // Deletes the unfinished file. It waits for the thread only while that is creating or installing the file,
+  // so no file is installed after it returns.
+  Cancelled cancel();
+
+  // Returns the final path of the file.
+  [[nodiscard]] const std::string& path() const;
+  [[nodiscard]] std::size_t queued_bytes() const;
+  // Returns a number that grows whenever the thread makes progress.
+  [[nodiscard]] std::uint64_t progress() const;
+  // Returns nullopt until the thread has ended.
+  [[nodiscard]] std::optional<Result<void>> outcome() const;
+
+ private:
+  struct Shared;
+  explicit SnapshotWriter(std::shared_ptr<Shared> shared) : shared_(std::move(shared)) {}
+  static Result<SnapshotWriter> start(std::shared_ptr<Shared> shared);
+
+  std::shared_ptr<Shared> shared_;
+};
+
+}  // namespace skein

@@ -1,0 +1,91 @@
+// The two decisions that pace a background snapshot: its share of the main thread, and its memory in a
+// container.
+#include <gtest/gtest.h>
+
+#include <skein/server/snapshots/snapshot_memory_guard.h>
+#include <skein/server/snapshots/snapshot_share.h>
+
+namespace skein {
+namespace {
+
+// Returns the snapshot's share of the time if each round of the loop spends `others` on commands.
+double measure_snapshot_share(microseconds others) {
+  constexpr microseconds kPoll{1};
+  SnapshotShare share;
+  const MonoTime start{seconds{1}};
+  MonoTime now = start;
+  nanoseconds worked{};
+  while (now - start < seconds{1}) {
+    now += others + kPoll;
+    const MonoTime begun = now;
+    const nanoseconds allowance = share.allowance(now, others > microseconds{});
+    now += allowance;
+    worked += allowance;
+    share.on_left(begun, now);
+  }
+  return std::chrono::duration<double>(worked) / (now - start);
+}
+
+TEST(SnapshotShare, IsAllOfAnIdleThreadAndAnEighthOfABusyOne) {
+  EXPECT_GT(measure_snapshot_share(microseconds{0}), 0.98);
+  for (const int turn : {10, 300, 5000})
+    EXPECT_NEAR(measure_snapshot_share(microseconds{turn}), 0.125, 0.01) << turn;
+}
+
+class SnapshotInContainer : public testing::Test {
+ protected:
+  using enum SnapshotMemoryGuard::Verdict;
+
+  // The container has 1,000 MiB, of which the process needs 900 without the snapshot.
+  SnapshotMemoryGuard::Verdict check(std::uint64_t held_mib, milliseconds later = milliseconds{1}) {
+    now_ += later;
+    peak_mib_ = std::max(peak_mib_, held_mib);
+    return guard_.check({.now = now_, .limit = limit_, .held = held_mib << 20, .progress = progress_},
+                        [this] { return (900 + peak_mib_) << 20; });
+  }
+  void cancel_first_attempt() {
+    ASSERT_EQ(check(60), kContinue);
+    ASSERT_EQ(check(70), kCancel);
+    guard_.on_ended(false);
+  }
+
+  SnapshotMemoryGuard guard_;
+  MonoTime now_{seconds{1}};
+  std::uint64_t limit_ = std::uint64_t{1000} << 20;
+  std::uint64_t peak_mib_ = 0;
+  std::uint64_t progress_ = 0;
+};
+
+TEST_F(SnapshotInContainer, WritesNeverWaitWithoutALimit) {
+  limit_ = 0;
+  EXPECT_EQ(check(5000), kContinue);
+}
+
+TEST_F(SnapshotInContainer, TheRetryPausesWritesUntilItsMemoryHasShrunk) {
+  cancel_first_attempt();
+  EXPECT_EQ(check(8), kContinue);
+  EXPECT_EQ(check(20), kPauseWrites);
+  for (int second = 0; second < 10; ++second, ++progress_) EXPECT_EQ(check(20, seconds{1}), kPauseWrites);
+  EXPECT_EQ(check(18), kContinue);
+  guard_.on_ended(true);
+  EXPECT_EQ(check(20), kPauseWrites) << "the next snapshot is paced too";
+}
+
+TEST_F(SnapshotInContainer, AStallEndsThePauseAndTheNextAttemptDoesNotPause) {
+  cancel_first_attempt();
+  EXPECT_EQ(check(20, seconds{5}), kPauseWrites);
+  EXPECT_EQ(check(20, milliseconds{1999}), kPauseWrites);
+  EXPECT_EQ(check(20), kCancelStalled);
+  guard_.on_ended(false);
+  EXPECT_EQ(check(20), kCancel);
+}
+
+TEST_F(SnapshotInContainer, PacingEndsWithASnapshotThatDidNotNeedIt) {
+  cancel_first_attempt();
+  EXPECT_EQ(check(8), kContinue);
+  guard_.on_ended(true);
+  EXPECT_EQ(check(20), kCancel);
+}
+
+}  // namespace
+}  // namespace skein
