@@ -144,7 +144,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # The memory above maxmemory is for buffers, and for copy-on-write while a child process saves.
+          # The memory above maxmemory is for buffers, fragmentation and snapshots.
           resources:
             limits:
               memory: 2Gi

@@ -86,7 +86,7 @@ persistence:
   # The default is the Kubernetes cluster's default class.
   storageClass: ""
 
-# Keep the memory at about twice maxmemory. The rest is for buffers, and for copy-on-write during a save.
+# maxmemory may be 70 % of the memory. Keep it at half if values grow, with repl-diskless-load swapdb, or while any pod runs 0.4.0.
 resources:
   requests: {cpu: 250m, memory: 2Gi}
   limits: {memory: 2Gi}
