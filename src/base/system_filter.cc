@@ -30,6 +30,7 @@ void probe_call(RiskyCall call) {
   switch (call) {
     case RiskyCall::kChangeOwner: ::syscall(SYS_fchown, -1, -1, -1); return;
     case RiskyCall::kSetAffinity: ::syscall(SYS_sched_setaffinity, 0, 0, nullptr); return;
+    case RiskyCall::kSetPriority: ::syscall(SYS_setpriority, -1, 0, 0); return;
     case RiskyCall::kCloseRange: ::syscall(SYS_close_range, ~0U, ~0U, 0); return;
     case RiskyCall::kMemfdCreate: ::syscall(SYS_memfd_create, nullptr, 0); return;
     case RiskyCall::kIoRing:

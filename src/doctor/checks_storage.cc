@@ -56,7 +56,7 @@ std::optional<Problem> last_snapshot_failed(const NodeCondition& node) {
 }
 
 std::optional<Problem> snapshot_lacks_memory(const NodeCondition& node) {
-  const std::string advice = "raise the container's memory limit, or set maxmemory to 70 % of it";
+  const std::string advice = "raise the container's memory limit, or lower maxmemory";
   switch (node.snapshot_shortage) {
     case SnapshotShortage::kNone: break;
     case SnapshotShortage::kCancelled:

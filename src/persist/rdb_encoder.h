@@ -57,6 +57,9 @@ class Encoder {
   void array(std::string_view bytes);
   // Returns what has been encoded, and starts over. Requires `makes_chunks`.
   [[nodiscard]] SnapshotChunk take_chunk();
+  [[nodiscard]] std::size_t kept_bytes() const {
+    return long_string_.blocks.empty() ? 0 : long_string_.block_bytes;
+  }
   // Requires a sink.
   void write_chunk(const SnapshotChunk& chunk, bool may_compress);
 

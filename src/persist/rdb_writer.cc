@@ -161,6 +161,8 @@ class RdbFileWriter final : public ChunkWriter {
     return out_->status();
   }
 
+  [[nodiscard]] std::size_t memory() const override { return out_->kept_bytes(); }
+
   Result<void> finish() override {
     out_->byte(opcode::kEof);
     // The sum covers what comes before it, so that has to be through.

@@ -9,7 +9,14 @@
 
 namespace skein {
 
-enum class RiskyCall : std::uint8_t { kChangeOwner, kSetAffinity, kCloseRange, kMemfdCreate, kIoRing };
+enum class RiskyCall : std::uint8_t {
+  kChangeOwner,
+  kSetAffinity,
+  kSetPriority,
+  kCloseRange,
+  kMemfdCreate,
+  kIoRing
+};
 
 // Returns false if a seccomp filter would kill the process for making this system call. An allowed system
 // call may still fail. The result is cached, because the check may fork, which is slow in a large process.

@@ -51,6 +51,8 @@ class ChunkWriter {
   virtual void begin(ByteSink& sink) = 0;
   // `may_compress` is false while there is no time for that.
   [[nodiscard]] virtual Result<void> write(const SnapshotChunk& chunk, bool may_compress) = 0;
+  // Returns the size of what has been kept from earlier chunks, if that can be much.
+  [[nodiscard]] virtual std::size_t memory() const { return 0; }
   // Writes the end marker. Only a complete snapshot may get one.
   [[nodiscard]] virtual Result<void> finish() = 0;
 };

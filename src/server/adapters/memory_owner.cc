@@ -21,18 +21,19 @@ class MemoryAdapter final : public Adapter<MemoryLimit::Owner> {
   }
 
   // Returns the number of bytes that do not count towards maxmemory. They are in output buffers (for clients,
-  // replicas and cluster nodes), cluster bus input, unexecuted requests, script engines, TLS buffers
-  // and a background snapshot.
+  // replicas and cluster nodes), cluster bus input, unexecuted requests, script engines and TLS buffers.
   [[nodiscard]] std::size_t uncounted() const override {
     const std::size_t bus = node_->role.is_on_bus() ? node_->role.cluster().buffered() : 0;
     return node_->turns.unsent() + node_->turns.unexecuted() + node_->replication.memory_beyond_backlog() +
-           bus + node_->job_link.buffered() + node_->scripts.engines_memory() + node_->tls.stats().memory +
-           node_->snapshots.memory();
+           bus + node_->job_link.buffered() + node_->scripts.engines_memory() + node_->tls.stats().memory;
   }
 
   [[nodiscard]] bool frees_pending() const override { return node_->lazy_free.frees_tables(); }
 
-  [[nodiscard]] std::size_t being_freed() const override { return node_->lazy_free.bytes_pending(); }
+  // A snapshot's memory belongs here, because evicting a key can move the key's bytes to the snapshot.
+  [[nodiscard]] std::size_t being_freed() const override {
+    return node_->lazy_free.bytes_pending() + node_->snapshots.memory();
+  }
 
   void on_evicted() override {
     node_->replication.tell_owed_removals();

@@ -42,7 +42,7 @@ class MemoryLimit {
     [[nodiscard]] virtual std::size_t uncounted() const = 0;
     // Another thread is about to free a flushed data set.
     [[nodiscard]] virtual bool frees_pending() const = 0;
-    // Bytes of single values that have been taken out of the keyspace and are still to be freed.
+    // Bytes of deleted values, and of a background snapshot, that are still to be freed.
     [[nodiscard]] virtual std::size_t being_freed() const = 0;
     // Keys went: their removal is an effect, and clients may be told of it, in memory that is uncounted.
     virtual void on_evicted() = 0;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <skein/base/memory.h>
+#include <skein/base/quiet_thread.h>
 #include <skein/base/system_filter.h>
 #include <skein/config/config.h>
 #include <skein/server/log/log.h>
@@ -17,9 +18,15 @@ namespace skein {
 void ProcessTuning::start() {
   const Settings& settings = parts_.config.settings();
   // Probe now which system calls are allowed. A probe may fork, which is cheap before the dataset is loaded.
-  for (const RiskyCall call : {RiskyCall::kCloseRange, RiskyCall::kIoRing}) (void)may_call(call);
-  if (!settings.bgsave_cpulist.empty() || !settings.aof_rewrite_cpulist.empty())
-    (void)may_call(RiskyCall::kSetAffinity);
+  for (const RiskyCall call : {RiskyCall::kCloseRange, RiskyCall::kSetPriority, RiskyCall::kIoRing})
+    (void)may_call(call);
+  // A snapshot's writer thread cannot log, so its CPU lists are tried here, on a thread that then ends.
+  for (const std::string& list : {settings.bgsave_cpulist, settings.aof_rewrite_cpulist}) {
+    if (list.empty()) continue;
+    Result<void> tried;
+    if (auto thread = start_quiet_thread([&] { tried = set_affinity(list); })) thread->join();
+    warn_on_error(tried);
+  }
   if (settings.disable_thp) warn_on_error(refuse_huge_pages());
   warn_on_error(set_affinity(settings.server_cpulist));
   for (JobThread* const thread : {&parts_.jobs, &parts_.freeing}) {

@@ -64,6 +64,7 @@ void SnapshotRunner::begin(const SnapshotPlan& plan, std::unique_ptr<KeyEncoder>
   encoder_ = std::make_unique<SnapshotEncoder>(keyspace_, std::move(keys), plan.slots);
   writer_ = std::move(writer);
   keys_total_ = encoder_->keys_total();
+  behind_at_ = std::max<std::size_t>(2 * SnapshotWriter::kNormalQueue, plan.facts.used_memory / 32);
   key_delay_ = plan.key_delay;
   begun_ = read_boot_clock();
   schedule(true);
@@ -112,6 +113,7 @@ void SnapshotRunner::run_round() {
   if (writer_ && encoder_ != nullptr && !encoder_->status()) return end(encoder_->status());
   if (const auto outcome = writer_ && pump_ == nullptr ? writer_->outcome() : std::nullopt)
     return end(*outcome);
+  if (writer_) writer_->set_behind(encoder_ != nullptr && memory() > behind_at_);
   if (encoder_ == nullptr) {
     if (writer_) schedule(false);
     return;

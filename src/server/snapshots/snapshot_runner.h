@@ -52,7 +52,7 @@ class SnapshotRunner {
   [[nodiscard]] std::uint64_t progress() const { return writer_ ? writer_->progress() : 0; }
   // These two also count what a cancelled snapshot has not freed yet.
   [[nodiscard]] std::size_t memory() const {
-    return (writer_ ? writer_->queued_bytes() : 0) + (encoder_ ? encoder_->memory() : 0);
+    return (writer_ ? writer_->memory() : 0) + (encoder_ ? encoder_->memory() : 0);
   }
   [[nodiscard]] std::size_t flushed_bytes() const { return encoder_ ? encoder_->flushed_bytes() : 0; }
 
@@ -75,6 +75,7 @@ class SnapshotRunner {
   std::optional<SnapshotWriter> writer_;
   std::shared_ptr<SnapshotPump> pump_;
   std::size_t keys_total_ = 0;
+  std::size_t behind_at_ = 0;  // With more memory than this, the snapshot is behind.
   std::int64_t key_delay_ = 0;
   MonoTime begun_{};
 

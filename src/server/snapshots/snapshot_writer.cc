@@ -6,6 +6,7 @@
 #include <mutex>
 
 #include <pthread.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <fmt/format.h>
@@ -13,6 +14,7 @@
 #include <skein/base/clock.h>
 #include <skein/base/function_ref.h>
 #include <skein/base/quiet_thread.h>
+#include <skein/base/system_filter.h>
 #include <skein/disk/dump_origins.h>
 #include <skein/disk/dump_target.h>
 #include <skein/disk/new_file.h>
@@ -74,7 +76,9 @@ struct SnapshotWriter::Shared {
   std::optional<DumpTarget> place;
 
   std::atomic<bool> is_cancelled = false;
+  std::atomic<bool> is_behind = false;
   std::atomic<std::size_t> queued_bytes = 0;
+  std::atomic<std::size_t> kept_bytes = 0;  // The last result of format->memory().
   std::atomic<std::uint64_t> progress = 0;
 
   std::mutex queue_mutex;
@@ -91,6 +95,10 @@ struct SnapshotWriter::Shared {
 void SnapshotWriter::Shared::run() {
   pthread_setname_np(pthread_self(), "skein-snapshot");
   (void)set_affinity(cpu_list);
+  // If there are too few cores, clients come first. On Linux, the nice value belongs to the thread.
+  constexpr int kNiceness = 5;
+  if (may_call(RiskyCall::kSetPriority))
+    ::setpriority(PRIO_PROCESS, 0, ::getpriority(PRIO_PROCESS, 0) + kNiceness);
   const auto write_pipe = [this](std::string_view bytes) {
     return write_all(pipe.get(), bytes) ? Result<void>() : system_error("write");
   };
@@ -131,11 +139,14 @@ Result<void> SnapshotWriter::Shared::write_chunks(FunctionRef<Result<void>(std::
     return written;
   });
   format->begin(sink);
-  while (const auto chunk = next_chunk()) {
-    const bool is_behind = queued_bytes > 2 * kNormalQueue;
+  while (auto chunk = next_chunk()) {
     if (auto written = format->write(*chunk, !is_behind || !speed.exceeds_compression()); !written)
       return written;
-    queued_bytes -= chunk->memory();
+    // The chunk is freed first, because it would otherwise count towards maxmemory for a moment.
+    const std::size_t bytes = chunk->memory();
+    kept_bytes = format->memory();
+    chunk.reset();
+    queued_bytes -= bytes;
     ++progress;
   }
   return is_cancelled ? Error("cancelled") : format->finish();
@@ -195,6 +206,10 @@ void SnapshotWriter::add(std::deque<SnapshotChunk> chunks) {
   shared_->wake.notify_one();
 }
 
+void SnapshotWriter::set_behind(bool is_behind) {
+  shared_->is_behind.store(is_behind, std::memory_order_relaxed);
+}
+
 void SnapshotWriter::finish() {
   {
     const std::scoped_lock lock(shared_->queue_mutex);
@@ -223,6 +238,7 @@ SnapshotWriter::Cancelled SnapshotWriter::cancel() {
 
 const std::string& SnapshotWriter::path() const { return shared_->path; }
 std::size_t SnapshotWriter::queued_bytes() const { return shared_->queued_bytes; }
+std::size_t SnapshotWriter::memory() const { return shared_->queued_bytes + shared_->kept_bytes; }
 std::uint64_t SnapshotWriter::progress() const { return shared_->progress; }
 
 std::optional<Result<void>> SnapshotWriter::outcome() const {

@@ -1,7 +1,7 @@
 // The thread that compresses a background snapshot's chunks and writes them to a file or a pipe.
 //
-// It sees only bytes. Nobody joins it, so a hung disk cannot stop the server. All functions are for the main
-// thread.
+// It sees only bytes. Nobody joins it, so a hung write or fsync cannot stop the server. All functions are for
+// the main thread.
 #pragma once
 
 #include <cstddef>
@@ -32,6 +32,8 @@ class SnapshotWriter {
                                         Descriptor pipe);
 
   void add(std::deque<SnapshotChunk> chunks);
+  // While the snapshot is behind its changed keys, the thread skips compression if that makes it faster.
+  void set_behind(bool is_behind);
   // Says that no more chunks follow. The thread then completes and installs the file.
   void finish();
 
@@ -46,6 +48,7 @@ class SnapshotWriter {
   // Returns the final path of the file.
   [[nodiscard]] const std::string& path() const;
   [[nodiscard]] std::size_t queued_bytes() const;
+  [[nodiscard]] std::size_t memory() const;
   // Returns a number that grows whenever the thread makes progress.
   [[nodiscard]] std::uint64_t progress() const;
   // Returns nullopt until the thread has ended.
