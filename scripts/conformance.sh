@@ -82,19 +82,28 @@ adapt_suite() {
   # Skein's AOF has checksum records between the commands.
   sed -i 's/^    if {\[gets $fp count\] == -1} return ""/    while {[gets $fp count] != -1 \&\& [string match "#SKEIN*" $count]} {}\n    if {$count eq ""} {return ""}/' \
     "$copy/tests/support/util.tcl"
-  # Skein starts an AOF rewrite only after the current fsync has finished, so a test must wait for the child process to appear.
-  sed -i 's/^ *# disable AOF and wait for the child to be killed/get_child_pid 0\n&/' "$copy/tests/unit/aofrw.tcl"
-  # key-load-delay does not slow a diskless load, so the primary must keep its child alive until the test kills it.
-  sed -i '/^test "diskless replication child being killed/,/^}/s/^ *$master config set rdbcompression no/&; $master config set rdb-key-save-delay 500/' \
-    "$copy/tests/integration/replication.tcl"
+  # Skein starts an AOF rewrite only after the current fsync has finished, and logs its cancellation in other words.
+  sed -i -e 's/^ *# disable AOF and wait for the child.*/wait_for_condition 100 100 {[s current_save_keys_total] > 0} else {fail "No rewrite"}/' \
+    -e 's/\*Killing\*AOF\*child\*/*Cancelling the background AOF rewrite*/' "$copy/tests/unit/aofrw.tcl"
+  # Snapshots have no child process. Where a test kills it to cause a failure, the snapshot's file is obstructed instead.
+  # Where a test kills it to end a slow save, the save is cancelled.
+  sed -i -E -e '/^ *r bg(save|rewriteaof)$/{N;s/r (bg[a-z]+)\n.*get_child_pid.*/fail_snapshot \1/}' -e '/\$pid[123]/d' \
+    -e 's/exec kill -9 \[get_child_pid 0\]/r bgsave cancel/' "$copy"/tests/{unit/aofrw,integration/aof-multi-part,integration/rdb}.tcl
+  sed -i -e '/get_child_pid/d' -e 's/temp-${child_pid}/temp-snapshot-[s process_id]-1/' "$copy/tests/unit/shutdown.tcl"
   # The replica reports its link as up until it has noticed that the primary closed it.
   sed -i '/^# Diskless load swapdb when async_loading/,/^}/s/^ *# Let replica finish sync with master/wait_for_condition 100 100 {[s sync_full] == 2} else {fail "No second sync"}\n&/' \
     "$copy/tests/integration/replication.tcl"
   cat >>"$copy/tests/support/util.tcl" <<'END'
-rename get_child_pid child_pid_now
-proc get_child_pid {idx} {
-    for {set tries 0} {[set pid [child_pid_now $idx]] eq "" && $tries < 100} {incr tries} {after 10}
-    return $pid
+proc fail_snapshot {command} {
+    set folder [lindex [r config get dir] 1]
+    if {$command eq "bgrewriteaof"} {append folder /appendonlydir}
+    set pid [s process_id]
+    for {set n 1} {$n <= 100} {incr n} {lappend obstacles $folder/temp-snapshot-$pid-$n.rdb}
+    file mkdir {*}$obstacles
+    r $command
+    waitForBgsave r
+    waitForBgrewriteaof r
+    file delete {*}$obstacles
 }
 END
 }
