@@ -1,6 +1,7 @@
 // An LD_PRELOAD library with which a test controls its servers' wall clock, through the file
-// SKEIN_CLOCK_FILE. The test can then end TTLs in all servers at one instant, also between a fork and the
-// child's snapshot. Timeouts are unaffected, because they use the monotonic clocks.
+// SKEIN_CLOCK_FILE. The test can then end TTLs in all servers at one instant, also during a snapshot, whose
+// writer thread it can hold. Timeouts are unaffected, because they use the monotonic clocks.
+#include <dlfcn.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <sys/mman.h>
@@ -11,12 +12,13 @@
 #include <cstdint>
 #include <cstdlib>
 #include <ctime>
+#include <string_view>
 
 namespace {
 
 struct Controls {
   std::atomic<std::int64_t> unix_millis;
-  std::atomic<std::int64_t> holds_children;  // A new child process waits until this is 0.
+  std::atomic<std::int64_t> holds_writers;  // The writer thread of a new snapshot waits until this is 0.
 };
 
 const Controls* map_controls() noexcept {
@@ -33,14 +35,14 @@ const Controls* map_controls() noexcept {
 // This is null while the libraries before this one are initialized.
 const Controls* const kControls = map_controls();
 
-void wait_while_held() {
-  const pid_t parent = ::getppid();
-  while (kControls->holds_children != 0 && ::getppid() == parent) ::usleep(2000);
-}
-
-[[gnu::constructor]] void watch_forks() { ::pthread_atfork(nullptr, nullptr, wait_while_held); }
-
 }  // namespace
+
+// A snapshot's writer thread names itself before it writes anything.
+extern "C" int pthread_setname_np(pthread_t thread, const char* name) noexcept {
+  while (std::string_view(name) == "skein-snapshot" && kControls->holds_writers != 0) ::usleep(2000);
+  void* const real = ::dlsym(RTLD_NEXT, "pthread_setname_np");
+  return reinterpret_cast<decltype(&pthread_setname_np)>(real)(thread, name);
+}
 
 // This makes a system call instead of using dlsym, which allocates, because jemalloc reads the clock too.
 extern "C" int clock_gettime(clockid_t clock_id, timespec* tp) noexcept {

@@ -31,14 +31,27 @@ def frozen(node):
 
 
 @contextlib.contextmanager
-def held_children(trial):
-    """Makes the primary's next child process wait until the block ends. Yields a function that waits for the fork."""
-    node, forks = trial.primary, trial.primary.info()["total_forks"]
-    trial.holds_children.value = 1
+def held_snapshot(trial):
+    """Keeps the primary's next snapshot open until the block ends. Yields a function that waits for its start.
+
+    The writer thread waits for the end of the block. A running walk cannot be released, so it is slowed to last as long as three
+    calls of write(). Some keys are then encoded before the block's writes, some because of them, and the rest after the block.
+    """
+    node, started = trial.primary, trial.primary.info()["total_forks"]
+    with node.connect() as client:
+        keys = sum(client.ask("DBSIZE") for _ in databases(client))
+    node.ask("CONFIG", "SET", "rdb-key-save-delay", int(3e6 * trial.write_seconds / keys))
+
+    def wait_for_start():
+        wait_until(lambda: node.info()["total_forks"] != started, 30, "the snapshot to start")
+        node.ask("CONFIG", "SET", "rdb-key-save-delay", 0)
+
+    trial.holds_writers.value = 1
     try:
-        yield lambda: wait_until(lambda: node.info()["total_forks"] != forks, 30, "the fork")
+        yield wait_for_start
+        assert node.info()["current_save_keys_total"] != "0", "The snapshot was not held"
     finally:
-        trial.holds_children.value = 0
+        trial.holds_writers.value = 0
 
 
 def enable_aof(node):
@@ -74,9 +87,9 @@ def aof_replay(trial):
 def rewrite_aof(trial, preamble):
     enable_aof(trial.primary)
     trial.primary.configure("aof-use-rdb-preamble", preamble)
-    with held_children(trial) as wait_for_fork:
+    with held_snapshot(trial) as wait_for_start:
         trial.primary.ask("BGREWRITEAOF")
-        wait_for_fork()
+        wait_for_start()
         trial.write()
         trial.pass_time()
     trial.primary.wait_rewritten()
@@ -113,9 +126,9 @@ def write_before_expiry(trial, **options):
 
 def full_sync(trial):
     before = syncs(trial.primary)[0]
-    with held_children(trial) as wait_for_fork:
+    with held_snapshot(trial) as wait_for_start:
         replica = trial.add_replica(trial.primary, wait=False)
-        wait_for_fork()
+        wait_for_start()
         write_before_expiry(trial)
     trial.wait_replicated(replica)
     assert syncs(trial.primary)[0] == before + 1, "Another full sync could hide a difference"
@@ -137,9 +150,9 @@ def atomic_migration(trial):
     source = trial.primary
     target = trial.join(source)
     trial.add_replica(target)
-    with held_children(trial) as wait_for_fork:
+    with held_snapshot(trial) as wait_for_start:
         start_migration(source, target, 0, 16383)
-        wait_for_fork()
+        wait_for_start()
         # A flush would cancel the job, and FUNCTION commands apply to one shard.
         write_before_expiry(trial, only_keys=True)
     assert wait_finished(source)["state"] == wait_finished(target)["state"] == "success", (jobs(source), jobs(target))

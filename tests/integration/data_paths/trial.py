@@ -9,6 +9,7 @@ import pathlib
 import re
 import reprlib
 import tempfile
+import time
 from random import Random
 
 from diffing.contents import differences, replies_to
@@ -95,12 +96,13 @@ class Trial(contextlib.ExitStack):
         self.random, self.in_cluster, self.expires, self.features = Random(seed), in_cluster, expires, features
         self.in_group = "group" in features
         self.nodes, self.replicas = [], {}
+        self.write_seconds = 0  # How long the last write() took.
         self.primary = self.expected = self.workload = self.scratch = None
         self.folder = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory(prefix="skein-test-")))
         with open(self.folder / "clock", "w+b") as file:
             file.truncate(16)
             controls = mmap.mmap(file.fileno(), 16)
-        self.clock, self.holds_children = (ctypes.c_int64.from_buffer(controls, offset) for offset in (0, 8))
+        self.clock, self.holds_writers = (ctypes.c_int64.from_buffer(controls, offset) for offset in (0, 8))
         self.clock.value = START_TIME
         assert CLOCK_LIBRARY.exists(), "Build the target integration_programs first"
         self.prefix = ["env", f"LD_PRELOAD={CLOCK_LIBRARY}", f"SKEIN_CLOCK_FILE={file.name}"]
@@ -209,6 +211,7 @@ class Trial(contextlib.ExitStack):
 
     def write(self, flush=False, only_keys=False):
         """Sends every write command to the primary, and reads the result."""
+        started = time.monotonic()
         with self.primary.connect() as client:
             if flush:
                 self.workload.flush(client)
@@ -220,6 +223,7 @@ class Trial(contextlib.ExitStack):
         if "maxmemory" in self.features:
             self._evict_some()
         self.expected = read_dataset(self.primary, self.scratch)
+        self.write_seconds = time.monotonic() - started
 
     def _evict_some(self):
         evicted = self.primary.info()["evicted_keys"]

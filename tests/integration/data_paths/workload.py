@@ -77,10 +77,6 @@ def rows_by_name():
     return {name: list(dict.fromkeys(rows)) for name, rows in found.items()}
 
 
-def has_snapshot(info):
-    return b"current_save_keys_total:0\r" not in info
-
-
 def count_changes(info):
     return int(re.search(rb"rdb_changes_since_last_save:(\d+)", info)[1])
 
@@ -148,8 +144,7 @@ class Workload:
         return Episode(name, *scope, [*map(self._generate, names), self._generate(name, row)])
 
     def _run(self, client, episodes):
-        """Returns the names of the episodes whose last command changed data. PFCOUNT is excused while a child runs,
-        because it does not store its result then."""
+        """Returns the names of the episodes whose last command changed data."""
         found = iter(ask_all(client, [["COMMAND", "GETKEYS", *command] for each in episodes for command in each.commands]))
         setups, pipeline, spans = [], [], []
         for episode in episodes:
@@ -167,9 +162,7 @@ class Workload:
         replies_to(client, [["DEBUG", "SET-ACTIVE-EXPIRE", 0], *setups])
         self.tick()
         replies = replies_to(client, [*pipeline, ["DEBUG", "SET-ACTIVE-EXPIRE", 1]])
-        return [name for name, before, after in spans
-                if count_changes(replies[before]) != count_changes(replies[after])
-                or (name == b"pfcount" and has_snapshot(replies[after]))]
+        return [name for name, before, after in spans if count_changes(replies[before]) != count_changes(replies[after])]
 
     def _prepare(self, episode, command, keys):
         """Returns the commands that create the keys, and those that call `command` directly, in a transaction or in a script."""
