@@ -8,7 +8,6 @@ import random
 import re
 import resource
 import shutil
-import signal
 import subprocess
 import sys
 import threading
@@ -158,10 +157,10 @@ class AppendOnlyTest(unittest.TestCase):
         self.check_counters_across_kills("everysec", lambda server, let_write: None)
 
     def test_kill_during_a_rewrite_loses_no_writes(self):
-        children = itertools.cycle(("BGREWRITEAOF", "BGREWRITEAOF", "BGSAVE"))
+        snapshots = itertools.cycle(("BGREWRITEAOF", "BGREWRITEAOF", "BGSAVE"))
 
         def rewrite(server, let_write):
-            server.ask(next(children))
+            server.ask(next(snapshots))
             let_write(100)
         self.check_counters_across_kills("always", rewrite)
 
@@ -531,20 +530,24 @@ class AppendOnlyTest(unittest.TestCase):
                 self.start_and_load(server)
                 self.assertEqual(server.ask("DBSIZE"), 20)
 
-    def test_aof_current_size_is_correct_after_a_failed_rewrite(self):
+    @beyond_redis
+    def test_failed_rewrite_leaves_no_temporary_file_and_a_correct_aof_current_size(self):
         """The size determines when the next automatic rewrite starts."""
-        server = self.server(auto_aof_rewrite_percentage=0, save="")
+        server = self.server(auto_aof_rewrite_percentage=0, save="", rdbcompression="no")
         self.start_and_load(server)
         for number in range(20):
             server.ask("SET", f"key:{number}", "x" * 1000)
-        server.ask("CONFIG", "SET", "rdb-key-save-delay", "1000000")
+        # The padding takes space only in the new base file, which therefore exceeds the limit.
+        server.ask("SETRANGE", "padded", 2_000_000, "x")
+        resource.prlimit(server.pid, resource.RLIMIT_FSIZE, (1_000_000, resource.RLIM_INFINITY))
         server.ask("BGREWRITEAOF")
-        wait_until(lambda: "file rewriting started by pid" in server.log(), 20)
-        os.kill(int(re.search(r"file rewriting started by pid (\d+)", server.log())[1]), signal.SIGKILL)
-        wait_until(lambda: server.info("persistence")["aof_rewrite_in_progress"] == "0", 20)
+        wait_until(lambda: server.info("persistence")["aof_last_bgrewrite_status"] == "err", 20, "the rewrite to fail")
+        self.assertEqual([], list(server.folder.rglob("temp-*.rdb")))
         files = [*self.aof_directory(server).glob("*.aof"), *self.aof_directory(server).glob("*.rdb")]
         wait_until(lambda: int(server.info("persistence")["aof_current_size"]) == sum(each.stat().st_size for each in files) > 20000,
                    10, "aof_current_size to include all files")
+        kill_written(server)
+        self.assertEqual(self.start_and_load(server).ask("DBSIZE"), 21)
 
     def test_shutdown_during_the_rewrite_after_a_full_sync_keeps_the_data(self):
         primary = self.server(repl_diskless_sync_delay=0)

@@ -3,6 +3,7 @@
 import os
 import pathlib
 import random
+import resource
 import signal
 import subprocess
 import sys
@@ -13,9 +14,9 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Server, beyond_redis, reference_binary, sized, wait_until  # noqa: E402
 from testbed.migrate_target import FakeTarget  # noqa: E402
-from testbed.procfs import descriptors_of, has_ended  # noqa: E402
-from testbed.replication import link_is_up  # noqa: E402
+from testbed.replication import link_is_up, wait_same_data  # noqa: E402
 from testbed.resp import Closed  # noqa: E402
+from testbed.sync import wait_info  # noqa: E402
 
 POPULATION = 30_000
 RECORDER = os.environ.get("SKEIN_DISK_RECORDER")
@@ -38,15 +39,12 @@ def error_of(server, *words):
     return bytes(reply)[1:].rstrip() if bytes(reply).startswith(b"-") else b""
 
 
-def child_of(server):
-    """The pid of a server's child process, once there is one."""
-    children = pathlib.Path(f"/proc/{server.pid}/task/{server.pid}/children")
-    return int(wait_until(lambda: children.read_text().split(), 10, "a child process")[0])
+def temporary_files(server):
+    return sorted(path.name for path in server.folder.glob("temp-*"))
 
 
-def sockets_of(process):
-    """And what epoll and timers are."""
-    return [name for name in descriptors_of(process).values() if "socket" in name or "anon_inode" in name]
+def threads_named(server, name):
+    return [int(path.parent.name) for path in pathlib.Path(f"/proc/{server.pid}/task").glob("*/comm") if path.read_text().strip() == name]
 
 
 class SnapshotTest(unittest.TestCase):
@@ -146,8 +144,8 @@ class Saving(SnapshotTest):
         self.assertGreater(int(info["latest_fork_usec"]), 0)
         self.assertGreater(int(info["rdb_last_cow_size"]), 0)
         self.assertGreaterEqual(server.ask("LASTSAVE"), before)
-        self.assertEqual([each for each in os.listdir(server.folder) if each.startswith("temp-")], [])
-        for line in ("Background saving started by pid", "DB saved on disk", "Background saving terminated with success"):
+        self.assertEqual(temporary_files(server), [])
+        for line in ("Background saving started", "DB saved on disk", "Background saving terminated with success"):
             self.assertIn(line, server.log())
         digest = server.ask("DEBUG", "DIGEST")
         self.start_again(server)
@@ -167,26 +165,46 @@ class Saving(SnapshotTest):
         self.start_again(server)
         self.assertEqual(server.ask("DBSIZE"), 5)
 
-    def test_progress_of_the_child(self):
+    def test_progress_is_reported(self):
         server = self.start(rdb_key_save_delay=500)
         server.ask("DEBUG", "POPULATE", "20000")
         server.ask("BGSAVE")
         info = wait_until(lambda: (lambda i: i if int(i["current_save_keys_processed"]) > 0 else None)(
-            server.info("persistence")), 10, "the child to tell how far it is")
+            server.info("persistence")), 10, "the save to report progress")
         self.assertEqual(info["current_save_keys_total"], "20000")
         self.assertGreater(float(info["current_fork_perc"]), 0)
-        self.assertGreater(int(info["current_cow_size"]), 0)
 
-    def test_the_child_has_a_title_and_none_of_our_sockets(self):
-        server = self.start(rdb_key_save_delay=1_000_000)
-        for i in range(10):
-            server.ask("SET", f"k{i}", "v")
+    @beyond_redis
+    def test_the_old_value_of_a_pending_key_is_reported_as_memory(self):
+        server = self.start(rdb_key_save_delay=600_000_000)
+        server.ask("SET", "large", b"x" * 1_000_000)
         server.ask("BGSAVE")
-        child = child_of(server)
-        wait_until(lambda: b"redis-rdb-bgsave" in pathlib.Path(f"/proc/{child}/cmdline").read_bytes(), 10)
-        if os.path.basename(server.binary) != "redis-server":
-            # It has its title before it has closed the last of them.
-            wait_until(lambda: not sockets_of(child), 10, "the child to have closed our sockets")
+        self.assertLess(int(server.info("persistence")["current_cow_size"]), 1_000_000)
+        server.ask("SET", "large", "new")
+        self.assertGreaterEqual(int(server.info("persistence")["current_cow_size"]), 1_000_000)
+
+    @beyond_redis
+    def test_a_named_thread_writes_on_the_configured_cpus(self):
+        cpu = max(os.sched_getaffinity(0))
+        for command, setting in (("BGSAVE", "bgsave_cpulist"), ("BGREWRITEAOF", "aof_rewrite_cpulist")):
+            with self.subTest(command):
+                server = self.start(rdb_key_save_delay=600_000_000, **{setting: cpu})
+                server.ask("SET", "k", "v")
+                server.ask(command)
+                wait_until(lambda: [os.sched_getaffinity(thread) for thread in threads_named(server, "skein-snapshot")] == [{cpu}],
+                           10, "the writer thread")
+                self.assertEqual(pathlib.Path(f"/proc/{server.pid}/task/{server.pid}/children").read_text(), "")
+
+    @beyond_redis
+    def test_reads_count_as_accesses_and_leave_keys_pending(self):
+        server = self.start(rdb_key_save_delay=600_000_000, maxmemory_policy="allkeys-lfu", lfu_log_factor=0, lfu_decay_time=0)
+        server.ask("SET", "k", "v")
+        before = server.ask("OBJECT", "FREQ", "k")
+        server.ask("BGSAVE")
+        server.ask("GET", "k")
+        self.assertEqual(server.ask("OBJECT", "FREQ", "k"), before + 1)
+        info = server.info("persistence")
+        self.assertEqual((info["current_save_keys_processed"], info["current_save_keys_total"]), ("0", "1"))
 
     def test_save_points(self):
         server = self.start(save="1 3")
@@ -316,25 +334,21 @@ class Trouble(SnapshotTest):
         self.assertEqual(server.ask("SET", "k", "w"), b"OK")
         check_rdb(server.folder / "elsewhere" / "dump.rdb")
 
-    def test_a_killed_child_leaves_nothing(self):
-        server = self.start(save="3600 1000000", rdb_key_save_delay=1_000_000)
+    @beyond_redis
+    def test_a_save_that_fails_halfway_leaves_nothing(self):
+        server = self.start(save="3600 1000000", rdbcompression="no")
         server.ask("SET", "old", "1")
-        server.ask("CONFIG", "SET", "rdb-key-save-delay", "0")
         self.background_save(server)
         before = (server.folder / "dump.rdb").read_bytes()
-        server.ask("CONFIG", "SET", "rdb-key-save-delay", "1000000")
-        for i in range(20):
-            server.ask("SET", f"k{i}", "v")
-        server.ask("BGSAVE")
-        child = child_of(server)
-        os.kill(child, signal.SIGKILL)
-        wait_until(lambda: server.info("persistence")["rdb_last_bgsave_status"] == "err", 10, "the death to be seen")
-        self.assertIn("Background saving terminated by signal 9", server.log())
+        server.ask("DEBUG", "POPULATE", 2000, "key", 1000)
+        resource.prlimit(server.pid, resource.RLIMIT_FSIZE, (1_000_000, resource.RLIM_INFINITY))
+        self.background_save(server)
+        self.assertEqual(server.info("persistence")["rdb_last_bgsave_status"], "err")
+        self.assertRegex(server.log(), "Background saving error: .*File too large")
         self.assertEqual((server.folder / "dump.rdb").read_bytes(), before)
-        self.assertEqual([each for each in os.listdir(server.folder) if each.startswith("temp-")], [])
-        self.assertFalse(os.path.exists(f"/proc/{child}"))
+        self.assertEqual(temporary_files(server), [])
         self.assertIn(MISCONF, error_of(server, "SET", "k", "w"))
-        server.ask("CONFIG", "SET", "rdb-key-save-delay", "0")
+        resource.prlimit(server.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY,) * 2)
         self.assertEqual(server.ask("SAVE"), b"OK")
         self.assertEqual(server.ask("SET", "k", "w"), b"OK")
 
@@ -349,32 +363,15 @@ class Trouble(SnapshotTest):
             server.ask("DEBUG", "POPULATE", "100000", f"g{generation}")
             server.ask("SET", "generation", str(generation))
             server.ask("BGSAVE")
-            children = pathlib.Path(f"/proc/{server.pid}/task/{server.pid}/children").read_text().split()
             time.sleep(dice.random() * 0.05)  # the moment is what is tried out
             server.kill()
-            wait_until(lambda pids=children: all(has_ended(pid) for pid in pids), 20, "the child to end")
-            self.assertEqual([each for each in os.listdir(server.folder) if each.startswith("temp-")], [])
             self.start_again(server)
+            self.assertEqual(temporary_files(server), [])
             found = int(server.ask("GET", "generation"))
             self.assertIn(found, (saved, generation))
             if found == generation:
                 saved, keys = generation, keys + 100000
             self.assertEqual(server.ask("DBSIZE"), keys)
-
-    @beyond_redis
-    def test_a_child_whose_server_died_ends_and_cleans_up(self):
-        server = self.start(rdb_key_save_delay=1_000_000)
-        for i in range(100):
-            server.ask("SET", f"k{i}", "v")
-        server.ask("BGSAVE")
-        child = child_of(server)
-        server.kill()
-        wait_until(lambda: has_ended(child), 20, "the child to end")
-        self.assertEqual([each for each in os.listdir(server.folder) if each.endswith(".rdb")], [])
-
-
-    def unfinished(self, server):
-        return sorted(each for each in os.listdir(server.folder) if each.startswith("temp-"))
 
     @beyond_redis
     def test_the_half_of_a_killed_save_goes_at_the_next_start(self):
@@ -386,23 +383,21 @@ class Trouble(SnapshotTest):
         for i in range(100):
             server.ask("SET", f"k{i}", "v")
         server.ask("BGSAVE")
-        child = child_of(server)
-        wait_until(lambda: self.unfinished(server), 10, "the child to begin")
-        # It has no chance to clean up.
-        os.kill(child, signal.SIGSTOP)
+        pid = server.pid
+        wait_until(lambda: temporary_files(server), 10, "the save to begin")
         server.kill()
-        os.kill(child, signal.SIGKILL)
-        wait_until(lambda: has_ended(child), 20, "the child to end")
-        left = self.unfinished(server)
-        self.assertEqual(left, [f"temp-{child}.rdb"])
+        left = f"temp-snapshot-{pid}-1.rdb"
+        self.assertEqual(temporary_files(server), [left])
+        # A foreground save uses this name.
+        (server.folder / f"temp-{pid}.rdb").write_text("REDIS0011")
         # Other people's, for all it knows.
-        (server.folder / f"temp-{child}.txt").write_text("x")
+        (server.folder / f"temp-{pid}.txt").write_text("x")
         (server.folder / f"temp-{os.getpid()}.rdb").write_text("REDIS0011")
-        rewritten = server.folder / f"skein.conf.tmp-{child}"
+        rewritten = server.folder / f"skein.conf.tmp-{pid}"
         rewritten.write_text("half")
         self.start_again(server)
-        self.assertEqual(self.unfinished(server), sorted([f"temp-{child}.txt", f"temp-{os.getpid()}.rdb"]))
-        self.assertIn(f"Removed temp-{child}.rdb", server.log())
+        self.assertEqual(temporary_files(server), sorted([f"temp-{pid}.txt", f"temp-{os.getpid()}.rdb"]))
+        self.assertIn(f"Removed {left}", server.log())
         self.assertFalse(rewritten.exists())
 
     @beyond_redis
@@ -415,11 +410,37 @@ class Trouble(SnapshotTest):
         with FakeTarget(answer) as primary:
             server = self.start()
             server.ask("REPLICAOF", primary.host, primary.port)
-            wait_until(lambda: self.unfinished(server), 10, "the data set to begin")
+            wait_until(lambda: temporary_files(server), 10, "the data set to begin")
             server.kill()
-        self.assertEqual(len(self.unfinished(server)), 1)
+        self.assertEqual(len(temporary_files(server)), 1)
         self.start_again(server)
-        self.assertEqual(self.unfinished(server), [])
+        self.assertEqual(temporary_files(server), [])
+
+
+@beyond_redis
+class InterruptedFullSync(SnapshotTest):
+    def check_recovery(self, interrupt):
+        """Calls `interrupt` with a primary whose snapshot for a full sync has pending keys."""
+        for diskless in ("yes", "no"):
+            with self.subTest(diskless=diskless):
+                primary, replica = self.start(repl_diskless_sync=diskless, repl_diskless_sync_delay=0), self.start()
+                primary.ask("DEBUG", "POPULATE", 1000)
+                primary.ask("SAVE")
+                primary.ask("CONFIG", "SET", "rdb-key-save-delay", 600_000_000)
+                replica.ask("REPLICAOF", primary.host, primary.port)
+                wait_info(primary, current_save_keys_total=1000)
+                primary.ask("CONFIG", "SET", "rdb-key-save-delay", 0)
+                interrupt(primary)
+                wait_info(replica, master_link_status="up")
+                wait_same_data(primary, replica)
+                self.assertEqual(replica.ask("DBSIZE"), 1000)
+                wait_until(lambda: not temporary_files(primary) + temporary_files(replica), 10, "no temporary file to be left")
+
+    def test_a_lost_connection_cancels_the_snapshot_and_the_replica_recovers(self):
+        self.check_recovery(lambda primary: primary.ask("CLIENT", "KILL", "TYPE", "replica"))
+
+    def test_the_replica_recovers_after_its_primary_was_killed(self):
+        self.check_recovery(self.start_again)
 
 
 class Ending(SnapshotTest):
@@ -485,15 +506,14 @@ class Ending(SnapshotTest):
         self.assertEqual(self.ended(server), 0)
         self.assertIn("Error trying to save the DB. Exit anyway.", server.log())
 
-    def test_a_child_does_not_outlive_the_end(self):
+    def test_shutdown_removes_the_file_of_a_running_save(self):
         server = self.start(rdb_key_save_delay=1_000_000)
         for i in range(20):
             server.ask("SET", f"k{i}", "v")
         server.ask("BGSAVE")
-        child = child_of(server)
+        wait_until(lambda: temporary_files(server), 10, "the save to begin")
         self.shut_down(server)
         self.assertEqual(self.ended(server), 0)
-        wait_until(lambda: has_ended(child), 10, "the child to end")
         self.assertEqual([each for each in os.listdir(server.folder) if each.endswith(".rdb")], [])
 
 

@@ -100,7 +100,7 @@ class Defrag(unittest.TestCase):
                     wait_until(lambda: self.figure("allocator_frag_ratio") <= 1.25, 20, "the fragmentation to fall")
                 self.assertEqual(digest, self.server.ask("DEBUG", "DIGEST"))
 
-    def test_it_pauses_while_a_child_runs_and_resumes(self):
+    def test_it_pauses_during_a_snapshot_and_resumes(self):
         self.start(hz=100, rdb_key_save_delay=100_000)
         self.server.ask("BGSAVE")
         self.server.ask("CONFIG", "SET", "activedefrag", "yes")
@@ -108,7 +108,7 @@ class Defrag(unittest.TestCase):
         wait_until(lambda: self.figure("server_time_usec") > started + 300_000, 10, "30 cron ticks")
         self.assertEqual((1, 0), (self.figure("rdb_bgsave_in_progress"), self.figure("active_defrag_misses")))
         self.server.ask("CONFIG", "SET", "rdb-key-save-delay", 0)
-        os.kill(int(self.server.log().split("saving started by pid ")[1].split()[0]), 9)
+        self.server.ask("BGSAVE", "CANCEL")
         self.wait_for_a_pass()
 
     def test_a_script_that_has_paused_sees_nothing_move(self):

@@ -239,7 +239,7 @@ class Started(ProcessTest):
 
     def test_the_machine_is_checked(self):
         done = subprocess.run([server_binary(), "--check-system"], capture_output=True, text=True, check=False)
-        self.assertRegex(done.stdout, r"(?m)^\[overcommit\]\.\.\.")
+        self.assertRegex(done.stdout, r"(?m)^\[slow-clocksource\]\.\.\.")
         self.assertEqual(int("WARNING" in done.stdout), done.returncode)
 
     @beyond_redis

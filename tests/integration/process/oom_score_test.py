@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The kernel's OOM killer prefers a child that saves to the server."""
+"""The server's score for the kernel's OOM killer."""
 
 import os
 import pathlib
@@ -16,14 +16,19 @@ def adjustment(pid):
 
 
 class OomScore(unittest.TestCase):
-    def test_only_the_score_of_the_child_is_raised_by_default(self):
-        inherited = adjustment("self")
-        for command, values, increase in (("BGSAVE", None, 800), ("BGREWRITEAOF", None, 800), ("BGSAVE", [0, 0, 0], 0)):
-            with self.subTest(command), Server(rdb_key_save_delay=60_000_000, oom_score_adj_values=values) as server:
-                server.ask("SET", "key", "value")
-                server.ask(command)
-                child, = pathlib.Path(f"/proc/{server.pid}/task/{server.pid}/children").read_text().split()
-                self.assertEqual((inherited, min(inherited + increase, 1000)), (adjustment(server.pid), adjustment(child)))
+    def test_a_snapshot_leaves_the_inherited_score_unchanged(self):
+        with Server(rdb_key_save_delay=60_000_000) as server:
+            server.ask("SET", "key", "value")
+            server.ask("BGSAVE")
+            self.assertEqual(adjustment("self"), adjustment(server.pid))
+
+    def test_the_score_follows_the_settings_and_the_role(self):
+        with Server(oom_score_adj_values=[10, 20, 30]) as server, Server() as primary:
+            for command, increase in ((["CONFIG", "SET", "oom-score-adj", "yes"], 10),
+                                      (["CONFIG", "SET", "oom-score-adj-values", "15 20 30"], 15),
+                                      (["REPLICAOF", primary.host, primary.port], 20), (["REPLICAOF", "NO", "ONE"], 15)):
+                server.ask(*command)
+                self.assertEqual(min(adjustment("self") + increase, 1000), adjustment(server.pid), command)
 
 
 if __name__ == "__main__":

@@ -71,8 +71,8 @@ class Values(Case):
 
 class CurrentPeers(Case):
     def test_the_log_says_what_skein_does_instead(self):
-        lines = {"rdbcompression lz4": "LZF", "forkless-infrastructure-enabled yes": "Skein forks",
-                 "forkless-policy prefer-forkless": "Skein forks", "repl-compression zstd": "does not compress",
+        lines = {"rdbcompression lz4": "LZF", "forkless-infrastructure-enabled yes": "Skein never forks",
+                 "forkless-policy prefer-forkless": "Skein never forks", "repl-compression zstd": "does not compress",
                  "cluster-replica-no-failover if-empty": "never synced", "hash-min-template-entries 4": "field names",
                  "cluster-bus-port-protected-mode no": "unauthenticated"}
         server = self.start("cluster-enabled yes", *lines)

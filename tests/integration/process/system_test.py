@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Tests the server under seccomp filters, with failing system calls, with signals to its process group, and as PID 1."""
+"""Tests the server under seccomp filters, with failing system calls, with a signal during a save, and as PID 1."""
 
 import errno
 import os
@@ -43,15 +43,6 @@ class SystemTest(unittest.TestCase):
     def start(self, server):
         self.addCleanup(server.stop)
         return server.start()
-
-    def save_slowly(self, server):
-        """Starts a slow BGSAVE and returns the PID of the child process."""
-        server.ask("MSET", *(word for number in range(20) for word in (f"key:{number}", number)))
-        server.ask("CONFIG", "SET", "rdb-key-save-delay", 100_000)
-        server.ask("BGSAVE")
-        child = wait_until(lambda: next(iter(children(server.pid)), None), 10, "the child")
-        wait_until(lambda: (server.folder / f"temp-{child}.rdb").exists(), 10, "the temporary RDB file")
-        return child
 
     def wait_saved(self, server):
         wait_until(lambda: server.info("persistence")["rdb_bgsave_in_progress"] == "0", 30, "the save")
@@ -135,13 +126,14 @@ class TaskLimit(SystemTest):
         server = self.start(Server(prefix=["env", "SKEIN_TEST_IO_THREADS=2", *under(*self.NO_THREADS)], appendonly="yes", appendfsync="always"))
         self.assertIn("Running with fewer I/O threads than configured: cannot start a thread", server.log())
         server.ask("MSET", *(word for number in range(500) for word in (number, number)))
-        server.ask("BGREWRITEAOF")
-        server.wait_rewritten()
         with server.connect() as client:
+            self.assertRegex(client.request("BGREWRITEAOF"), b"^-ERR Can't execute an AOF background rewriting")
+            self.assertIn("Can't rewrite append only file in background: cannot start a thread", server.log())
+            client.ask("SET", "after the refusal", 1)
             self.assertRegex(client.request("MIGRATE", "localhost", server.port, 0, 1, 5000), b"^-IOERR .* connecting")
         self.assertEqual(0, server.terminate())
         server.start()
-        wait_until(lambda: server.ask("DBSIZE") == 500)
+        wait_until(lambda: server.ask("DBSIZE") == 501)
         server.ask("FLUSHALL", "ASYNC")
         wait_until(lambda: server.info()["lazyfree_pending_objects"] == "0")
 
@@ -229,13 +221,14 @@ class SeccompFilter(SystemTest):
 
 @beyond_redis
 class FailingSystemCalls(SystemTest):
-    def test_without_close_range_a_child_keeps_no_socket(self):
+    def test_without_close_range_a_debugging_child_keeps_only_its_own_socket(self):
         server = self.start(Server(prefix=under(f"close_range:{errno.ENOSYS}")))
-        with server.connect():
-            child = self.save_slowly(server)
+        with server.connect(), server.connect() as client:
+            client.ask("SCRIPT", "DEBUG", "YES")
+            client.request("EVAL", "return 1", 0)
+            child, = children(server.pid)
             held = [name for number, name in descriptors_of(child).items() if number > 2]
-        self.assertEqual([], [name for name in held if name.startswith("socket:")])
-        self.wait_saved(server)
+        self.assertEqual(1, sum(name.startswith("socket:") for name in held), held)
 
     def test_client_is_disconnected_if_epoll_ctl_fails(self):
         add, highest = 1, 60
@@ -260,20 +253,16 @@ class FailingSystemCalls(SystemTest):
 
 
 @beyond_redis
-class ProcessGroupSignals(SystemTest):
-    def test_bgsave_child_ignores_sigterm(self):
+class Signals(SystemTest):
+    def test_sigterm_cancels_a_background_save_and_saves_the_data(self):
         server = self.start(Server(save="3600 1000"))
-        os.kill(self.save_slowly(server), signal.SIGTERM)
-        self.wait_saved(server)
+        server.ask("MSET", *(word for number in range(20) for word in (f"key:{number}", number)))
+        server.ask("CONFIG", "SET", "rdb-key-save-delay", 60_000_000)
+        server.ask("BGSAVE")
+        wait_until(lambda: list(server.folder.glob("temp-*")), 10, "the temporary RDB file")
         server.ask("CONFIG", "SET", "rdb-key-save-delay", 0)
-
-    def test_sigterm_to_parent_and_child_stops_both_and_saves_the_data(self):
-        server = self.start(Server(save="3600 1000"))
-        child = self.save_slowly(server)
-        server.ask("CONFIG", "SET", "rdb-key-save-delay", 0)
-        os.kill(child, signal.SIGTERM)
         self.assertEqual(0, server.terminate())
-        self.assertFalse(pathlib.Path(f"/proc/{child}").exists())
+        self.assertEqual([], list(server.folder.glob("temp-*")))
         self.assertEqual(20, server.start().ask("DBSIZE"))
 
 
