@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Clients pipeline, block, subscribe, disconnect and are killed, over TCP and TLS, while a server with I/O threads forks.
+"""Clients pipeline, block, subscribe, disconnect and are killed, over TCP and TLS, while a server with I/O threads takes snapshots.
 
 SKEIN_STRESS_SECONDS (6) is the total duration. The deep part `tsan` runs this for 20 minutes under ThreadSanitizer.
 """
@@ -84,7 +84,7 @@ class Stress(unittest.TestCase):
             with contextlib.suppress(Closed, ConnectionError, OSError):
                 victim.read_until_closed()
 
-    def fork(self, rng):
+    def snapshot(self, rng):
         with self.connect(rng) as client:
             client.request(rng.choice(["BGSAVE", "BGREWRITEAOF"]))
             client.ask("INFO", "everything")
@@ -96,7 +96,7 @@ class Stress(unittest.TestCase):
                                                maxmemory="1gb", maxmemory_clients="500mb", repl_diskless_sync_delay=0,
                                                loglevel="warning", **usual().directives))
         self.server.ask("SET", "large", "v" * 100_000)
-        actions = [self.pipeline, self.block, self.subscribe, self.disconnect, self.kill, self.fork]
+        actions = [self.pipeline, self.block, self.subscribe, self.disconnect, self.kill, self.snapshot]
         end = time.monotonic() + SECONDS / 2
 
         def work(seed):

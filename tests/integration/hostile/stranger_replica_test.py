@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What a client that calls itself a replica can make a primary hold, fork, log or believe."""
+"""What a client that calls itself a replica can make a primary hold, save, log or believe."""
 
 import os
 import pathlib
@@ -23,16 +23,16 @@ def resident(server):
     return int(pathlib.Path(f"/proc/{server.pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE")
 
 
-def forks(server):
+def snapshots(server):
     return int(server.info("stats")["total_forks"])
 
 
 class Strangers(unittest.TestCase):
-    def test_who_asks_for_full_syncs_and_leaves_forks_once_a_second(self):
+    def test_who_asks_for_full_syncs_and_leaves_gets_one_snapshot_a_second(self):
         with server_of("skein") as primary, server_of("skein") as replica:
             for number in range(1000):
                 primary.ask("SET", f"key:{number}", "v")
-            start, before, asked = time.monotonic(), forks(primary), 0
+            start, before, asked = time.monotonic(), snapshots(primary), 0
             while time.monotonic() - start < 3:
                 # Two more than the one that waits for its answer.
                 with Connection(primary.port) as first, Connection(primary.port) as second, Connection(primary.port) as third:
@@ -40,7 +40,7 @@ class Strangers(unittest.TestCase):
                         stranger.send(question)
                         asked += 1
                     first._receive()
-            made = forks(primary) - before
+            made = snapshots(primary) - before
             self.assertLessEqual(made, BURST + (time.monotonic() - start) + 1)
             self.assertGreater(asked, made, "more was asked for than was made")
             # A true one has its turn all the same.
@@ -59,7 +59,7 @@ class Strangers(unittest.TestCase):
                 for each in strangers:
                     while b"REDIS0" not in each.data:
                         each._receive()
-                self.assertLessEqual(forks(primary), 2)
+                self.assertLessEqual(snapshots(primary), 2)
             finally:
                 for each in strangers:
                     each.close()

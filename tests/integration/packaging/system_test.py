@@ -67,7 +67,7 @@ class UnderSystemd(unittest.TestCase):
         self.assertIn("ready:1", self.sh("redis-cli info server").split())
         self.assertLess(float(self.sh("systemd-analyze security skein-server | tail -n 1 | grep -o '[0-9][.][0-9]'")), 2.0)
 
-        # Run the operations that fork or write files under the unit's system call filter.
+        # Run the operations that start threads or write files under the unit's system call filter.
         self.sh("redis-cli set k v; redis-cli config set appendonly yes timeout 200; redis-cli config rewrite; redis-cli config set timeout 300")
         wait_until(lambda: self.sh("redis-cli bgsave") == "Background saving started")
         wait_until(lambda: self.sh("skein-check-rdb /var/lib/skein/dump.rdb && echo sound", check=False).endswith("sound"))

@@ -490,7 +490,7 @@ class ReplacedPrimary(Kept):
         old, new = self.restart_replaced()
         old.ask("CONFIG", "SET", "rdb-key-save-delay", 600_000_000)
         self.fill(old, 1, "after the restart").ask("REPLICAOF", new.host, new.port)
-        wait_until(lambda: old.info()["rdb_bgsave_in_progress"] == "1", 30, "the child to start")
+        wait_until(lambda: old.info()["rdb_bgsave_in_progress"] == "1", 30, "the save to start")
         self.assertEqual(3, old.ask("DBSIZE"))
         old.ask("CONFIG", "SET", "save", "3600 1")
         self.assertEqual(3, self.again(old).ask("DBSIZE"), "a shutdown must not complete the sync")

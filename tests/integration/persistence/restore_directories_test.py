@@ -111,7 +111,7 @@ class Directories(MigrationTest):
             data = {key: value for key, value in self.data.items() if SLOTS[key] in slots}
             wait_caught_up(*shard)
             for server in shard:
-                wait_until(lambda: server.info()["rdb_bgsave_in_progress"] == "0", 30, "a sync's child to exit")
+                wait_until(lambda: server.info()["rdb_bgsave_in_progress"] == "0", 30, "a sync's snapshot to end")
                 server.ask("SAVE")
                 paths = [shutil.copy(server.folder / "dump.rdb", self.folder / f"{step}-{server.port}.rdb")]
                 if self.has_aofs:

@@ -251,7 +251,7 @@ class Plans(Restores):
         primary, replica = self.server(binary, **options), self.server(binary)
         follow(replica, primary)
         wait_link_up(replica)
-        wait_until(lambda: primary.info()["rdb_bgsave_in_progress"] == "0", 30, "the sync's child to exit")
+        wait_until(lambda: primary.info()["rdb_bgsave_in_progress"] == "0", 30, "the sync's snapshot to end")
         return primary
 
     def test_unrelated_dumps_are_merged_but_a_stray_copy_is_not(self):
@@ -276,7 +276,7 @@ class Plans(Restores):
     def test_a_detached_replica_does_not_supersede_its_primary(self):
         primary, detached = self.server(), self.server()
         follow(detached, primary)
-        wait_until(lambda: primary.info()["rdb_bgsave_in_progress"] == "0", 30, "the sync's child to exit")
+        wait_until(lambda: primary.info()["rdb_bgsave_in_progress"] == "0", 30, "the sync's snapshot to end")
         detached.ask("REPLICAOF", "NO", "ONE")
         self.save(primary, "dump.rdb", "SET current 1")
         self.save(detached, "dump.rdb.bak", "SET trial 1")

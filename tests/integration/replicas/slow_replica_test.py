@@ -278,7 +278,7 @@ class SlowReplicas(unittest.TestCase):
         self.assertIn("blocks other replicas or a save", saving.log())
         self.assertEqual(alone.info("replication")["connected_slaves"], "1", "who keeps nobody out has all of repl-timeout")
 
-    def test_the_child_ends_with_its_last_replica(self):
+    def test_the_snapshot_ends_with_its_last_replica(self):
         server = self.primary(rdbcompression="no")
         write(server, 40, keys=10000)
         replica = self.attach(server, "capa", "eof")

@@ -63,12 +63,12 @@ class Debugging(unittest.TestCase):
         self.assertEqual(b"1", self.server.ask("GET", "kept"))
         children = f"/proc/{self.server.pid}/task/{self.server.pid}/children"
 
-        def has_snapshot():
+        def has_child():
             with open(children) as listed:
                 return bool(listed.read())
-        self.assertTrue(has_snapshot())
+        self.assertTrue(has_child())
         client.close()
-        wait_until(lambda: not has_snapshot())
+        wait_until(lambda: not has_child())
 
     def test_at_most_four_forked_sessions_run(self):
         for _ in range(5):

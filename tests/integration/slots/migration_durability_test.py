@@ -182,7 +182,7 @@ class Durability(MigrationTest):
 
     def test_a_node_without_persistence_exits_although_its_copy_is_unwritten(self):
         self.lose_keys_without_a_copy()
-        wait_reply(self.source, "SAVE", b"+OK")  # A child process may be retrying the copy.
+        wait_reply(self.source, "SAVE", b"+OK")  # A background snapshot may be retrying the copy.
         self.source.ask("CONFIG", "SET", "save", "")
         self.assertEqual(0, self.source.terminate())
 

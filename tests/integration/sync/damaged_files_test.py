@@ -146,8 +146,8 @@ class Damage:
         for server, copy in copies.items():
             kept = [] if self.damages_primary else ["nodes.conf"]
             for path in server.folder.iterdir():
-                if path.name not in kept:  # The child of a killed server may still be deleting its temporary file.
-                    shutil.rmtree(path, ignore_errors=True) if path.is_dir() else path.unlink(missing_ok=True)
+                if path.name not in kept:
+                    shutil.rmtree(path) if path.is_dir() else path.unlink()
             shutil.copytree(copy, server.folder, dirs_exist_ok=True, ignore=shutil.ignore_patterns(*kept))
 
     def start_stopped(self):
