@@ -108,9 +108,15 @@ RewritePlan RewriteMachine::on_switched(const Result<void>& switched, const Inpu
   return {.effects = {MeasureFiles{}}};
 }
 
+// The retry of a snapshot that lacked memory slows down writes instead. Repeated failures end the retries.
+void RewriteMachine::retry_if_cancelled(const BaseOutcome& base, const Inputs& facts) {
+  if (base.lacked_memory && pace_.delay(facts.now) == milliseconds{0}) is_scheduled_ = true;
+}
+
 // Installs the base file, once the snapshot has ended and writes have switched to a new incremental file.
 RewritePlan RewriteMachine::on_base(WritingBase writing, const BaseOutcome& base, const Inputs& facts) {
   pace_.on_ended(base.written.has_value(), facts.now);
+  retry_if_cancelled(base, facts);
   if (!base.written) return {};
   Manifest next = *manifest_;
   (void)next.replace_base(writing.is_snapshot, next.increments().size() - writing.increments_before);
@@ -181,6 +187,7 @@ RewritePlan RewriteMachine::advance(const OneOffBaseStarted&, const Results& fou
 // enabled since, the directory stays locked and an initial rewrite follows.
 RewritePlan RewriteMachine::on_one_off(Manifest next, const BaseOutcome& base, const Inputs& facts) {
   pace_.on_ended(base.written.has_value(), facts.now);
+  retry_if_cancelled(base, facts);
   if (base.written) return {.effects = {persist(std::move(next), base.path, false, facts)}};
   if (enabled_) return {};
   return {.effects = {UnlockDir{}}};

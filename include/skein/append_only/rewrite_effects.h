@@ -55,7 +55,8 @@ struct NewData {
 // The result of the snapshot that StartBase started.
 struct BaseOutcome {
   Result<void> written;
-  std::string path;  // The temporary file, or empty if the snapshot was cancelled.
+  std::string path;            // The temporary file, or empty if the snapshot was cancelled.
+  bool lacked_memory = false;  // It was cancelled at the container's limit, and a retry may succeed.
 };
 
 namespace rewrite_effect {

@@ -194,6 +194,7 @@ class RewriteMachine {
   [[nodiscard]] Plan start_one_off(Manifest next, const Inputs& facts);
   [[nodiscard]] Plan on_one_off(Manifest next, const BaseOutcome& base, const Inputs& facts);
   [[nodiscard]] Plan fail_start(const Error& error);
+  void retry_if_cancelled(const BaseOutcome& base, const Inputs& facts);
   Plan advance(const rewrite_step::WrittenOut& step, const Results& found, const Inputs& facts);
   Plan advance(const rewrite_step::BaseStarted& step, const Results& found, const Inputs& facts);
   Plan advance(const rewrite_step::RecoveryBaseStarted& step, const Results& found, const Inputs& facts);

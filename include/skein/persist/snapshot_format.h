@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include <skein/base/memory.h>
 #include <skein/base/result.h>
 #include <skein/keyspace/value_parts.h>
 #include <skein/persist/byte_sink.h>
@@ -29,7 +30,8 @@ struct SnapshotChunk {
   int db = 0;
 
   [[nodiscard]] std::size_t memory() const {
-    return sizeof *this + bytes.capacity() + compressible.capacity() * sizeof(Compressible);
+    return sizeof *this + allocation_size(bytes.capacity() + 1) +
+           allocation_size(compressible.capacity() * sizeof(Compressible));
   }
 };
 

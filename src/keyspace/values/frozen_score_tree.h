@@ -54,6 +54,10 @@ class FrozenScoreTree final : public FrozenValue, private ScoreTree::EditObserve
     return leaf != nullptr ? std::optional(leaf->id) : std::nullopt;
   }
 
+  static std::size_t memory_of(const std::string& copy) {
+    return sizeof copy + allocation_size(copy.capacity() + 1);
+  }
+
   // Returns whether the leaf was pending.
   bool take(const ScoreLeaf& leaf) {
     if (leaf.id >= is_pending_.size() || !is_pending_[leaf.id]) return false;
@@ -72,7 +76,7 @@ class FrozenScoreTree final : public FrozenValue, private ScoreTree::EditObserve
       const Header header{leaf.score(i), leaf.member(i).size()};
       copy.append(reinterpret_cast<const char*>(&header), sizeof header).append(leaf.member(i));
     }
-    count_kept(size);
+    count_kept(memory_of(copy));
   }
   void before_remove(const ScoreLeaf& leaf) override {
     if (next_ == leaf.id) next_ = id_of(leaf.next);
@@ -85,7 +89,7 @@ class FrozenScoreTree final : public FrozenValue, private ScoreTree::EditObserve
       visit({.name = rest.substr(sizeof header, header.size), .score = header.score});
       rest.remove_prefix(sizeof header + header.size);
     }
-    count_freed(saved_.back().size());
+    count_freed(memory_of(saved_.back()));
     saved_.pop_back();
   }
 

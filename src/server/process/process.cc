@@ -181,12 +181,13 @@ void write_backtrace() {
   backtrace_symbols_fd(frames.data(), count, report_descriptor);
 }
 
-std::uint64_t resident_bytes() {
-  std::ifstream statm("/proc/self/statm");
+ResidentMemory read_resident_memory() {
   std::uint64_t total = 0;
   std::uint64_t resident = 0;
-  statm >> total >> resident;
-  return resident * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+  std::uint64_t of_files = 0;
+  std::ifstream("/proc/self/statm") >> total >> resident >> of_files;
+  const auto page = static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+  return {.all = resident * page, .anonymous = (resident - of_files) * page};
 }
 
 Result<void> refuse_huge_pages() {

@@ -21,7 +21,7 @@ void KeyspaceReport::fill_memory(InfoFacts& facts) {
   if (const MonoTime now = read_boot_clock(); now - cached_at_ >= milliseconds{100}) {
     cached_at_ = now;
     allocator_ = read_allocator_figures();
-    resident_ = resident_bytes();
+    resident_ = read_resident_memory().all;
     system_memory_ = static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES)) *
                      static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
   }

@@ -29,7 +29,7 @@ SnapshotMemoryGuard::Verdict SnapshotMemoryGuard::check(const Inputs& inputs,
     attempt.checked_at = inputs.now;
     attempt.checked_held = inputs.held;
     if (is_near_limit(read_resident(), inputs.limit)) {
-      if (!std::exchange(is_paced_, true)) return Verdict::kCancel;
+      if (!std::exchange(is_paced_, true) || inputs.now < paces_from_) return Verdict::kCancel;
       // The budget shrinks in small steps, so that each pause is short.
       attempt.budget = std::max(std::min(attempt.budget, inputs.held) - kCheckedGrowth, kAlwaysAllowed);
     }
@@ -39,8 +39,7 @@ SnapshotMemoryGuard::Verdict SnapshotMemoryGuard::check(const Inputs& inputs,
     attempt.progress_at = inputs.now;
   if (!attempt.is_paused) return Verdict::kContinue;
   if (inputs.now - attempt.progress_at < kStall) return Verdict::kPauseWrites;
-  // The next attempt must not pause writes again for a disk or peer that is still stalled.
-  is_paced_ = false;
+  paces_from_ = inputs.now + kAfterStall;
   return Verdict::kCancelStalled;
 }
 

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <condition_variable>
 #include <filesystem>
+#include <future>
 #include <mutex>
 
 #include <pthread.h>
@@ -87,8 +88,9 @@ struct SnapshotWriter::Shared {
   bool is_finished = false;
   std::optional<Result<void>> outcome;
 
-  // The thread holds this while it creates or renames the file.
-  std::mutex name_mutex;
+  // The thread holds these while it creates the file, and while it installs it.
+  std::mutex create_mutex;
+  std::mutex install_mutex;
   bool is_installed = false;
 };
 
@@ -112,7 +114,7 @@ void SnapshotWriter::Shared::run() {
 
 Result<void> SnapshotWriter::Shared::write_file() {
   Descriptor replaced;
-  std::unique_lock lock(name_mutex);
+  std::unique_lock lock(create_mutex);
   if (is_cancelled) return Error("cancelled");
   auto file = NewFile::create(temporary, sync_on_the_way);
   lock.unlock();
@@ -121,7 +123,7 @@ Result<void> SnapshotWriter::Shared::write_file() {
     return written;
   if (auto synced = file->sync(); !synced) return synced;
   replaced = pin_if_large(path);
-  const std::scoped_lock installing(name_mutex);
+  const std::scoped_lock installing(install_mutex);
   if (is_cancelled) return Error("cancelled");
   auto installed = install_snapshot_file(*file, path, &origins, place ? &*place : nullptr);
   is_installed = installed.has_value();
@@ -161,10 +163,11 @@ std::optional<SnapshotChunk> SnapshotWriter::Shared::next_chunk() {
   return chunk;
 }
 
+bool SnapshotWriter::is_disk_hung() { return file_writers >= kMaxFileWriters; }
+
 Result<SnapshotWriter> SnapshotWriter::to_file(const SnapshotPlan& plan, std::unique_ptr<ChunkWriter> format,
                                                const std::string& folder, const std::string& name) {
-  if (file_writers >= kMaxFileWriters)
-    return Error("the disk does not respond: earlier snapshots are still waiting for it");
+  if (is_disk_hung()) return Error("the disk does not respond: earlier snapshots are still waiting for it");
   auto shared = std::make_shared<Shared>(plan, std::move(format));
   const std::string unique = fmt::format("{}-{}.rdb", ::getpid(), ++started_files);
   // CONFIG SET dir changes the working directory.
@@ -221,19 +224,33 @@ void SnapshotWriter::finish() {
 SnapshotWriter::Cancelled SnapshotWriter::cancel() {
   Cancelled cancelled;
   {
-    const std::scoped_lock lock(shared_->name_mutex);
-    cancelled.was_installed = shared_->is_installed && shared_->place;
-    // The thread still has an unfinished file open, so its blocks are freed there.
-    if (!shared_->temporary.empty() && !cancelled.was_installed)
-      ::unlink((shared_->is_installed ? shared_->path : shared_->temporary).c_str());
+    const std::scoped_lock lock(shared_->install_mutex);
     shared_->is_cancelled = true;
+    cancelled.was_installed = shared_->is_installed && shared_->place;
   }
+  if (!shared_->temporary.empty() && !cancelled.was_installed) delete_file();
   {
     const std::scoped_lock lock(shared_->queue_mutex);
     cancelled.chunks = std::make_shared<std::deque<SnapshotChunk>>(std::exchange(shared_->queue, {}));
   }
   finish();
   return cancelled;
+}
+
+// The file should be gone when cancel() returns, because the process may exit next. The writer may be stuck
+// in a long fsync, and a hung disk would block the main thread, so another thread deletes the file.
+void SnapshotWriter::delete_file() {
+  constexpr milliseconds kPatience{250};
+  const auto deleted = std::make_shared<std::promise<void>>();
+  const std::future<void> is_deleted = deleted->get_future();
+  auto thread = start_quiet_thread([shared = shared_, deleted] {
+    const std::scoped_lock lock(shared->create_mutex);
+    ::unlink((shared->is_installed ? shared->path : shared->temporary).c_str());
+    deleted->set_value();
+  });
+  if (!thread) return;
+  thread->detach();
+  (void)is_deleted.wait_for(kPatience);
 }
 
 const std::string& SnapshotWriter::path() const { return shared_->path; }

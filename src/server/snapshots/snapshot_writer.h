@@ -1,6 +1,6 @@
 // The thread that compresses a background snapshot's chunks and writes them to a file or a pipe.
 //
-// It sees only bytes. Nobody joins it, so a hung write or fsync cannot stop the server. All functions are for
+// It sees only bytes. Nobody joins it, so a hung disk cannot stop the server. All functions are for
 // the main thread.
 #pragma once
 
@@ -24,6 +24,8 @@ class SnapshotWriter {
   // The walk waits while this many bytes are queued. Only changed keys make the queue longer.
   static constexpr std::size_t kNormalQueue = std::size_t{4} << 20;
 
+  // Returns true while to_file() fails, because too many cancelled threads still wait for the disk.
+  [[nodiscard]] static bool is_disk_hung();
   // `folder` is empty or ends with '/'. Without a `name`, the file gets a temporary one.
   static Result<SnapshotWriter> to_file(const SnapshotPlan& plan, std::unique_ptr<ChunkWriter> format,
                                         const std::string& folder, const std::string& name);
@@ -41,8 +43,8 @@ class SnapshotWriter {
     std::shared_ptr<void> chunks;  // The caller decides where they are freed.
     bool was_installed = false;    // The file has already replaced the RDB file.
   };
-  // Deletes the unfinished file. It waits for the thread only while that is creating or installing the file,
-  // so no file is installed after it returns.
+  // Deletes the unfinished file. If the thread is already installing the file, this waits for that, so no
+  // file is installed after it returns.
   Cancelled cancel();
 
   // Returns the final path of the file.
@@ -58,6 +60,7 @@ class SnapshotWriter {
   struct Shared;
   explicit SnapshotWriter(std::shared_ptr<Shared> shared) : shared_(std::move(shared)) {}
   static Result<SnapshotWriter> start(std::shared_ptr<Shared> shared);
+  void delete_file();
 
   std::shared_ptr<Shared> shared_;
 };

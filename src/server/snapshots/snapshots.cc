@@ -32,8 +32,6 @@ namespace {
 
 // A failed save is not tried again at once: what made it fail will mostly last a while.
 constexpr seconds kRetryDelay{5};
-// A save that has stalled while it paused writes is retried later, because it may pause them again.
-constexpr seconds kStalledRetryDelay{60};
 // Between two lines that say how far a snapshot is.
 constexpr seconds kTellProgressEvery{5};
 
@@ -56,6 +54,7 @@ struct Snapshots::Job {
   bool is_save = false;      // of everything, to dbfilename
   bool is_base = false;      // of the append-only file
   bool is_optional = false;  // A failure does not count for stop-writes-on-bgsave-error.
+  bool lacks_memory = false;
   DumpOrigin origin = DumpOrigin::kOwn;
   MonoTime begun{};
   std::uint64_t dirty = 0;  // changes it includes
@@ -237,7 +236,8 @@ Result<void> Snapshots::snapshot_to_file(const RdbWriteOptions& what, bool tempo
   auto path = runner_->start_file(planned, in, place ? place->file().substr(in.size()) : "");
   if (!path) {
     log_.warning(fmt::format("Can't save in background: {}", path.error().message()));
-    if (whole && !is_optional) set_outcome(path.error());
+    // As long as the disk only hangs, no save has failed, so writes go on.
+    if (whole && !is_optional && !SnapshotWriter::is_disk_hung()) set_outcome(path.error());
     return path.error();
   }
   begin(begun, std::move(*path));
@@ -333,7 +333,7 @@ void Snapshots::check_memory() {
   if (limit == 0) return set_write_pause(false);
   const auto verdict = memory_guard_.check(
       {.now = read_boot_clock(), .limit = limit, .held = memory(), .progress = runner_->progress()},
-      [] { return resident_bytes(); });
+      [] { return read_resident_memory().anonymous; });
   if (verdict == kCancel) return cancel_for_memory(SnapshotShortage::kCancelled);
   if (verdict == kCancelStalled) return cancel_for_memory(SnapshotShortage::kStalled);
   if (verdict == kPauseWrites &&
@@ -359,6 +359,7 @@ void Snapshots::cancel_for_memory(SnapshotShortage shortage) {
                                              SnapshotMemoryGuard::kStall.count())
                                : "The retry will slow down writes if necessary. To avoid that, raise "
                                  "the limit or lower maxmemory"));
+  job_->lacks_memory = true;
   if (job_->is_base) base_ok_ = false;
   if (job_->is_save) {
     is_save_cancelled_ = true;
@@ -395,9 +396,9 @@ void Snapshots::on_cron(MonoTime now) {
   const SavePoint* const due = job_ || loading_.is_loading() ? nullptr : due_point(now);
   if (due == nullptr) turns_.reset();
   if (job_ || loading_.is_loading()) return;
-  if (!last_ok_ && now - last_try_ <= kRetryDelay) return;
+  if ((!last_ok_ && now - last_try_ <= kRetryDelay) || SnapshotWriter::is_disk_hung()) return;
   if (shortage_ == SnapshotShortage::kStalled && is_save_cancelled_ &&
-      now - shortage_at_ < kStalledRetryDelay)
+      now - shortage_at_ < SnapshotMemoryGuard::kAfterStall)
     return;
   if (due != nullptr && is_own_turn(*due, now)) {
     log_.notice(fmt::format("{} changes in {} seconds. Saving...", due->changes, due->within.count()));
@@ -614,7 +615,7 @@ void Snapshots::log_end(const Job& job, const Result<void>& outcome) {
 
 void Snapshots::tell(Job& job, Result<void> outcome) {
   if (job.on_file)
-    job.on_file({std::move(outcome), job.path});
+    job.on_file({std::move(outcome), job.path, job.lacks_memory});
   else if (job.on_stream_end)
     job.on_stream_end(std::move(outcome));
 }

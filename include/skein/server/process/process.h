@@ -26,7 +26,11 @@ struct DescriptorRoom {
 // How many descriptors there may be now.
 [[nodiscard]] std::uint64_t descriptor_limit();
 
-[[nodiscard]] std::uint64_t resident_bytes();
+struct ResidentMemory {
+  std::uint64_t all = 0;
+  std::uint64_t anonymous = 0;  // This omits the pages of files, which the kernel can drop.
+};
+[[nodiscard]] ResidentMemory read_resident_memory();
 
 // Another one after each start of the machine; empty where the system tells none.
 [[nodiscard]] std::string boot_id();

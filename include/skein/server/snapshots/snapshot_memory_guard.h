@@ -15,6 +15,8 @@ namespace skein {
 class SnapshotMemoryGuard {
  public:
   static constexpr seconds kStall{2};
+  // After a stall, no snapshot pauses writes for this long, because the disk or peer may still be stalled.
+  static constexpr seconds kAfterStall{60};
 
   enum class Verdict : std::uint8_t { kContinue, kPauseWrites, kCancel, kCancelStalled };
   struct Inputs {
@@ -42,6 +44,7 @@ class SnapshotMemoryGuard {
   };
 
   bool is_paced_ = false;
+  MonoTime paces_from_{};
   Attempt attempt_;
 };
 

@@ -79,6 +79,7 @@ class Snapshots final : public SnapshotActions {
   struct FileOutcome {
     Result<void> written;
     std::string path;
+    bool lacked_memory = false;  // It was cancelled at the container's limit, and a retry may succeed.
   };
   Result<void> snapshot_to_file(const RdbWriteOptions& what, bool temporary,
                                 std::function<void(FileOutcome)> done, bool is_optional = false);

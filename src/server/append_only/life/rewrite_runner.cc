@@ -117,7 +117,8 @@ class RewriteRunner::Effects {
   void operator()(const action::StartBase& effect) {
     found_.outcome = parts_.snapshots.rewrite_base(folder().path(), [owner = &owner_, round = effect.round](
                                                                         const Snapshots::FileOutcome& file) {
-      owner->run(owner->machine_.on_base_ended(round, {file.written, file.path}, owner->facts()));
+      owner->run(owner->machine_.on_base_ended(round, {file.written, file.path, file.lacked_memory},
+                                               owner->facts()));
     });
   }
   void operator()(const action::CancelSnapshot& effect) {

@@ -71,13 +71,17 @@ TEST_F(SnapshotInContainer, TheRetryPausesWritesUntilItsMemoryHasShrunk) {
   EXPECT_EQ(check(20), kPauseWrites) << "the next snapshot is paced too";
 }
 
-TEST_F(SnapshotInContainer, AStallEndsThePauseAndTheNextAttemptDoesNotPause) {
+TEST_F(SnapshotInContainer, AStallEndsThePauseAndNoAttemptPausesWritesForAMinute) {
   cancel_first_attempt();
   EXPECT_EQ(check(20, seconds{5}), kPauseWrites);
   EXPECT_EQ(check(20, milliseconds{1999}), kPauseWrites);
   EXPECT_EQ(check(20), kCancelStalled);
+  for (int attempt = 0; attempt < 3; ++attempt) {
+    guard_.on_ended(false);
+    EXPECT_EQ(check(20, seconds{19}), kCancel);
+  }
   guard_.on_ended(false);
-  EXPECT_EQ(check(20), kCancel);
+  EXPECT_EQ(check(20, seconds{3}), kPauseWrites);
 }
 
 TEST_F(SnapshotInContainer, PacingEndsWithASnapshotThatDidNotNeedIt) {
