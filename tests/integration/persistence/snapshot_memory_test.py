@@ -196,7 +196,7 @@ class WithoutLimit(SnapshotTest):
 
 @needs_mounts
 class FullCache(SnapshotTest):
-    LIMIT = sized(128, 512) * MIB
+    LIMIT = sized(128, 256) * MIB
 
     def start_cache(self, **options):
         # A save point enables MISCONF. This one is never due.
