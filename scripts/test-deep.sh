@@ -253,7 +253,7 @@ deep_families() {
   build release skein-server
   got=$(scripts/get-families.sh)
   for test in tests/integration/families/*_test.py tests/integration/process/{takeover_check,edited_files}_test.py \
-    tests/integration/data_paths/other_servers_test.py; do
+    tests/integration/data_paths/other_servers_test.py tests/integration/persistence/snapshot_memory_test.py; do
     echo "== $test"
     /usr/bin/python3 "$test" || { status=1; got+=$'\n'"FAILED: $test"; }
   done

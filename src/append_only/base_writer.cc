@@ -124,10 +124,8 @@ class CommandEncoder final : public KeyEncoder, private CommandSink {
  public:
   explicit CommandEncoder(const KeyCommandOptions& options) : options_(options) {}
 
-  void encode(const Entry& entry, PartDeferral* deferral) override {
-    deferral_ = deferral;
-    write_key_commands(entry, options_, *this);
-  }
+  void encode(const Entry& entry) override { write_key_commands(entry, options_, *this); }
+  void set_deferral(PartDeferral* deferral) override { deferral_ = deferral; }
   [[nodiscard]] std::size_t size() const override { return text_.size(); }
   [[nodiscard]] SnapshotChunk take() override {
     // The buffer is reused unless it has grown large.
@@ -141,7 +139,15 @@ class CommandEncoder final : public KeyEncoder, private CommandSink {
  private:
   void write_command(std::span<const std::string_view> arguments) override {
     request_text::append_head(text_, '*', arguments.size());
-    for (const std::string_view argument : arguments) request_text::append_word(text_, argument);
+    for (const std::string_view argument : arguments) {
+      if (argument.size() < PartDeferral::kLongString || deferral_ == nullptr) {
+        request_text::append_word(text_, argument);
+        continue;
+      }
+      request_text::append_head(text_, '$', argument.size());
+      deferral_->add_long_string(argument);
+      text_ += "\r\n";
+    }
   }
   PartDeferral* deferral() override { return deferral_; }
   void write_set(std::string_view key, std::string_view value) override {

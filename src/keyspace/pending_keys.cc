@@ -43,10 +43,12 @@ bool PendingKeys::walk(std::size_t buckets) {
 void PendingKeys::before_key_changes(int db, const KeyRef& key) {
   Database& database = keyspace_.db(db);
   TableSet& tables = database.tables_;
-  if (!tables.has_pending()) return;
   const auto place = database.place(key);
-  if (place && tables.take_pending(key.slot.value, place))
-    taker_.take(tables.pending_database(), *place.get());
+  if (!place) return;
+  Entry& entry = *place.get();
+  if (tables.take_pending(key.slot.value, place)) return taker_.take(tables.pending_database(), entry);
+  if (const ValueObject* const value = entry.object(); value != nullptr && value->frozen() != nullptr)
+    taker_.before_frozen_changes(*value->frozen());
 }
 
 bool PendingKeys::take_flushed(DetachedTables& tables) {

@@ -129,6 +129,8 @@ void Encoder::string(std::string_view bytes) {
   // GCC 16 copies a const optional through memory, which stalls the CPU and makes this function three times
   // slower.
   if (auto number = as_number(bytes); number && as_small_integer(*number)) return;
+  if (bytes.size() >= PartDeferral::kLongString && deferral_ != nullptr) [[unlikely]]
+    return deferral_->add_long_string(bytes);
   if (options_.compress && bytes.size() >= kShortestCompressed) {
     if (options_.makes_chunks) {
       const std::size_t at = used_;

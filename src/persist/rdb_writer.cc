@@ -100,10 +100,8 @@ class RecordEncoder final : public KeyEncoder {
         form_(form),
         use_(options.use) {}
 
-  void encode(const Entry& entry, PartDeferral* deferral) override {
-    out_.set_deferral(deferral);
-    write_record(out_, form_, use_, context_, entry);
-  }
+  void encode(const Entry& entry) override { write_record(out_, form_, use_, context_, entry); }
+  void set_deferral(PartDeferral* deferral) override { out_.set_deferral(deferral); }
   [[nodiscard]] std::size_t size() const override { return out_.view().size(); }
   [[nodiscard]] SnapshotChunk take() override { return out_.take_chunk(); }
 

@@ -21,6 +21,8 @@ class PendingKeys final : private ChangeObserver {
     // `db` is the number that the key's database had at the start. The taker may freeze the value, and must
     // change nothing else. This can run in the middle of a command.
     virtual void take(int db, Entry& entry) = 0;
+    // A value that was frozen earlier may be about to change.
+    virtual void before_frozen_changes(const FrozenValue& value) = 0;
     // Returns whether flushed tables must be kept, for their pending keys or for frozen values.
     [[nodiscard]] virtual bool needs_flushed(bool has_pending_keys) = 0;
     virtual void on_missed_change(std::string_view key) = 0;

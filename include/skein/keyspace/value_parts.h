@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <string_view>
 #include <utility>
 
 #include <skein/keyspace/entry.h>
@@ -15,12 +16,16 @@ namespace skein {
 // Takes the parts of a value that is about to be frozen.
 class PartDeferral {
  public:
+  static constexpr std::size_t kLongString = std::size_t{256} << 10;
   using Write = std::move_only_function<void(const ValuePart&)>;
 
   virtual ~PartDeferral() = default;
   // Leaves a gap at this point of the output. It is filled later by calling `write` for the value's next
   // parts, whose ValuePart::count adds up to `count`. `write` must not refer to the entry.
   virtual void defer(std::size_t count, Write write) = 0;
+  // Puts a string of at least kLongString bytes at this point of the output, in chunks of its own. If it lies
+  // in a part, it is copied in later steps.
+  virtual void add_long_string(std::string_view bytes) = 0;
 };
 
 // Visits the parts of a collection or module value in any encoding.

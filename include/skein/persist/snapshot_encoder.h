@@ -7,10 +7,13 @@
 
 #include <cstddef>
 #include <deque>
+#include <functional>
+#include <list>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <skein/base/result.h>
@@ -36,6 +39,11 @@ class SnapshotEncoder final : private PendingKeys::Taker, private PartDeferral {
   // Clears the remaining marks at once. Steps after cancel() do that without a stall.
   ~SnapshotEncoder() override;
 
+  // One command can change many keys, so the encoder itself asks whether the process can grow by `bytes`
+  // before it keeps much more. If not, it cancels itself, and lacks_memory() is true.
+  void limit_memory(std::function<bool(std::size_t bytes)> has_room) { has_room_ = std::move(has_room); }
+  [[nodiscard]] bool lacks_memory() const { return lacks_memory_; }
+
   // Works for some tens of microseconds. Must not be called in the middle of a command.
   void step();
   // Returns true if no step is left. Unless there is an error, the chunks then hold all keys.
@@ -59,35 +67,43 @@ class SnapshotEncoder final : private PendingKeys::Taker, private PartDeferral {
   [[nodiscard]] std::size_t flushed_bytes() const { return pending_ ? pending_->flushed_bytes() : 0; }
 
  private:
-  // Some bytes of a record, and then the gap for `parts_left` parts.
-  struct Section {
-    SnapshotChunk head;
-    std::size_t parts_left;
-    PartDeferral::Write write;
+  // A piece of a frozen value's record. It is one of these three.
+  struct Piece {
+    SnapshotChunk chunk{};
+    // The rest of a long string, which still lies in the value. `chunk` has only its `long_string`.
+    std::string_view borrowed{};
+    // A gap for this many parts.
+    std::size_t parts_left = 0;
+    PartDeferral::Write write{};
   };
   // The unfinished record of a frozen value.
   struct Reader {
     std::string key;
     int db = 0;
-    std::vector<Section> sections{};
-    std::size_t section = 0;
-    SnapshotChunk trailer{};
+    std::list<Piece> pieces{};
     std::unique_ptr<FrozenValue> value{};
-    std::size_t bytes = 0;  // Its share of `waiting_bytes_`.
   };
 
   void take(int db, Entry& entry) override;
   bool needs_flushed(bool has_pending_keys) override;
+  void before_frozen_changes(const FrozenValue& value) override;
   void on_missed_change(std::string_view key) override;
   void defer(std::size_t count, PartDeferral::Write write) override;
+  void add_long_string(std::string_view bytes) override;
 
   [[nodiscard]] bool is_large(const Entry& entry) const;
   void take_large(Entry& entry);
   void walk();
   void read(Reader& reader);
+  void fill_gap(Reader& reader);
+  void add_piece(Piece piece);
+  void add_copy(std::string_view bytes, std::size_t total);
+  [[nodiscard]] SnapshotChunk take_chunk_of(Piece& piece);
+  [[nodiscard]] bool has_room(std::size_t bytes);
   void skip(Reader& reader);
   void end_reader();
   void cut_chunk();
+  void add_whole(SnapshotChunk chunk);
   void add_ready(SnapshotChunk chunk, int db);
   void free_later(std::shared_ptr<void> data, std::size_t bytes);
   void fail(std::string_view message);
@@ -98,6 +114,9 @@ class SnapshotEncoder final : private PendingKeys::Taker, private PartDeferral {
   Result<void> status_;
   bool is_cancelled_ = false;
   bool is_done_ = false;
+  std::function<bool(std::size_t)> has_room_;
+  std::size_t checked_memory_ = 0;
+  bool lacks_memory_ = false;
   std::size_t keys_taken_ = 0;
   std::size_t walk_buckets_ = 1;
   std::size_t walk_bytes_ = 0;
@@ -108,6 +127,10 @@ class SnapshotEncoder final : private PendingKeys::Taker, private PartDeferral {
   bool is_record_open_ = false;
   std::deque<SnapshotChunk> waiting_;
   std::deque<Reader> readers_;
+  // New pieces go before `next_piece_` in `pieces_`. `part_` is the part that is being encoded, if any.
+  std::list<Piece>* pieces_ = nullptr;
+  std::list<Piece>::iterator next_piece_;
+  const ValuePart* part_ = nullptr;
   std::size_t ready_bytes_ = 0;
   std::size_t waiting_bytes_ = 0;
   std::size_t frozen_bytes_ = 0;

@@ -38,8 +38,10 @@ struct SnapshotChunk {
 class KeyEncoder {
  public:
   virtual ~KeyEncoder() = default;
-  // Appends a key. If `deferral` is not null, it gets the value's parts, and its callbacks append them later.
-  virtual void encode(const Entry& entry, PartDeferral* deferral) = 0;
+  virtual void encode(const Entry& entry) = 0;
+  // While this is not null, it gets the parts of values and long strings. Its callbacks append the parts
+  // later.
+  virtual void set_deferral(PartDeferral* deferral) = 0;
   // Returns the number of bytes that take() would return.
   [[nodiscard]] virtual std::size_t size() const = 0;
   [[nodiscard]] virtual SnapshotChunk take() = 0;

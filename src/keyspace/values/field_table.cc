@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <utility>
 #include <vector>
 
 #include <skein/base/hash.h>
@@ -107,18 +108,21 @@ class FieldTable::Frozen final : public FrozenValue {
   }
   ~Frozen() override {
     for (Record* const record : saved_) Record::destroy(record);
+    if (last_saved_ != nullptr) Record::destroy(last_saved_);
   }
 
   [[nodiscard]] bool is_read() const override { return pending_ == 0 && saved_.empty(); }
   [[nodiscard]] bool may_thaw() const override { return pending_ == 0; }
 
   void read_some(std::size_t range_bytes, VisitPart visit) override {
+    if (last_saved_ != nullptr) {
+      count_freed(last_saved_->allocated());
+      Record::destroy(std::exchange(last_saved_, nullptr));
+    }
     if (!saved_.empty()) {
-      Record* const record = saved_.back();
+      last_saved_ = saved_.back();
       saved_.pop_back();
-      visit(record->part());
-      count_freed(record->allocated());
-      return Record::destroy(record);
+      return visit(last_saved_->part());
     }
     // Several buckets at once overlap their cache misses, but large fields would make that step too long.
     const std::size_t buckets = last_bytes_ < range_bytes / 2 ? buckets_ + 1 : buckets_ / 2;
@@ -154,6 +158,7 @@ class FieldTable::Frozen final : public FrozenValue {
   std::size_t buckets_ = 0;
   std::size_t last_bytes_ = 0;
   std::vector<Record*> saved_;
+  Record* last_saved_ = nullptr;  // It has been read.
 };
 
 std::unique_ptr<FrozenValue> FieldTable::freeze(std::size_t& memory) {

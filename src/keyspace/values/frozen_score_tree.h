@@ -6,6 +6,7 @@
 #include <cstring>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <skein/keyspace/values/frozen_value.h>
@@ -29,6 +30,7 @@ class FrozenScoreTree final : public FrozenValue, private ScoreTree::EditObserve
   [[nodiscard]] bool is_read() const override { return saved_.empty() && (pending_ == 0 || !next_); }
 
   void read_some(std::size_t /*range_bytes*/, VisitPart visit) override {
+    if (!last_saved_.empty()) count_freed(memory_of(std::exchange(last_saved_, {})));
     if (!saved_.empty()) return read_saved(visit);
     const ScoreLeaf& leaf = *tree_.leaf(next_.value_or(0));
     next_ = id_of(leaf.next);
@@ -83,14 +85,14 @@ class FrozenScoreTree final : public FrozenValue, private ScoreTree::EditObserve
   }
 
   void read_saved(VisitPart visit) {
-    for (std::string_view rest = saved_.back(); !rest.empty();) {
+    last_saved_ = std::move(saved_.back());
+    saved_.pop_back();
+    for (std::string_view rest = last_saved_; !rest.empty();) {
       Header header{};
       std::memcpy(&header, rest.data(), sizeof header);
       visit({.name = rest.substr(sizeof header, header.size), .score = header.score});
       rest.remove_prefix(sizeof header + header.size);
     }
-    count_freed(memory_of(saved_.back()));
-    saved_.pop_back();
   }
 
   void disconnect() override {
@@ -103,6 +105,7 @@ class FrozenScoreTree final : public FrozenValue, private ScoreTree::EditObserve
   std::size_t pending_;
   std::optional<std::uint32_t> next_;  // The ID of the next leaf in the chain.
   std::vector<std::string> saved_;
+  std::string last_saved_;  // It has been read.
 };
 
 }  // namespace skein

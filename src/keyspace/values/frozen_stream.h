@@ -21,13 +21,13 @@ class Stream::Frozen final : public FrozenValue {
 
   void read_some(std::size_t /*range_bytes*/, VisitPart visit) override {
     --left_;
+    if (!saved_.empty() && saved_.begin()->first == last_read_)
+      count_freed(saved_.extract(saved_.begin()).mapped().memory());
     const auto live =
         std::ranges::partition_point(nodes_, [&](const Node& node) { return node.first <= last_read_; });
     const bool has_live = live != nodes_.end() && is_original(*live);
     if (!saved_.empty() && (!has_live || saved_.begin()->first <= live->first)) {
-      const auto saved = saved_.extract(saved_.begin());
-      count_freed(saved.mapped().memory());
-      read(saved.mapped(), visit);
+      read(saved_.begin()->second, visit);
     } else if (has_live) {
       read(*live, visit);
     }

@@ -43,15 +43,16 @@ class List::Frozen final : public FrozenValue {
   [[nodiscard]] bool is_read() const override { return next_ == end_; }
 
   void read_some(std::size_t /*range_bytes*/, VisitPart visit) override {
-    const auto saved = saved_.extract(next_);
-    if (const Buffer* const buffer = saved ? &saved.mapped() : find_next()) {
+    if (const auto read = saved_.extract(next_ - 1)) {
+      count_freed(read.mapped().capacity);
+      release(read.mapped().memory, read.mapped().capacity);
+    }
+    const auto saved = saved_.find(next_);
+    if (const Buffer* const buffer = saved != saved_.end() ? &saved->second : find_next()) {
       const Piece piece = piece_to_save(*buffer);
       visit({.bytes = piece.elements, .count = piece.count});
     }
     ++next_;
-    if (!saved) return;
-    count_freed(saved.mapped().capacity);
-    release(saved.mapped().memory, saved.mapped().capacity);
   }
 
   [[nodiscard]] bool needs(const Buffer& buffer) const { return buffer.position >= next_; }

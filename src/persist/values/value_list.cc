@@ -138,6 +138,9 @@ void write_list(Encoder& encoder, const Entry& entry) {
       encoder.length(static_cast<std::uint64_t>(Piece::kPlain));
       encoder.string(element);
     };
+    // A listpack would need a copy of the long element.
+    if (encoder.deferral() != nullptr && piece.count == 1 && piece.bytes.size() >= PartDeferral::kLongString)
+      return write_plain(packed::read_element(piece.bytes.data()).text);
     split_into_nodes({piece.bytes, piece.count}, write_run, write_plain);
   });
 }

@@ -62,6 +62,7 @@ void SnapshotRunner::begin(const SnapshotPlan& plan, std::unique_ptr<KeyEncoder>
   SKEIN_ASSERT(!writer_);
   if (encoder_ != nullptr) drop_encoder();
   encoder_ = std::make_unique<SnapshotEncoder>(keyspace_, std::move(keys), plan.slots);
+  encoder_->limit_memory(hooks_.has_room);
   writer_ = std::move(writer);
   keys_total_ = encoder_->keys_total();
   behind_at_ = std::max<std::size_t>(2 * SnapshotWriter::kNormalQueue, plan.facts.used_memory / 32);
@@ -109,6 +110,7 @@ void SnapshotRunner::schedule(bool has_work) {
 }
 
 void SnapshotRunner::run_round() {
+  if (writer_ && encoder_ != nullptr && encoder_->lacks_memory()) hooks_.on_out_of_memory();
   if (writer_) hooks_.on_round();
   if (writer_ && encoder_ != nullptr && !encoder_->status()) return end(encoder_->status());
   if (const auto outcome = writer_ && pump_ == nullptr ? writer_->outcome() : std::nullopt)

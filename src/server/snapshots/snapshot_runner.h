@@ -27,6 +27,9 @@ class SnapshotRunner {
   struct Hooks {
     // It runs about every millisecond or more often, and may call cancel().
     std::function<void()> on_round;
+    // See SnapshotEncoder::limit_memory(). After a refusal, on_out_of_memory must call cancel().
+    std::function<bool(std::size_t bytes)> has_room;
+    std::function<void()> on_out_of_memory;
     // It runs once unless the snapshot is cancelled, and for a stream after its last byte.
     std::function<void(Result<void>)> on_end;
   };

@@ -82,6 +82,12 @@ Snapshots::Snapshots(asio::io_context& loop, const Config& config, Keyspace& key
       runner_(std::make_unique<SnapshotRunner>(
           loop, keyspace, owner,
           SnapshotRunner::Hooks{.on_round = [this] { check_memory(); },
+                                .has_room =
+                                    [this](std::size_t bytes) {
+                                      return memory_guard_.has_room(bytes, config_->container_memory_limit);
+                                    },
+                                .on_out_of_memory =
+                                    [this] { cancel_for_memory(SnapshotShortage::kCancelled); },
                                 .on_end = [this](Result<void> outcome) { on_end(std::move(outcome)); }})) {
   last_save_ = read_clocks();
 }
@@ -198,6 +204,7 @@ Result<void> Snapshots::save_now() {
   ++completed_saves_;
   dump_.note_saved(place.file());
   is_save_cancelled_ = false;
+  retry_save_at_.reset();
   set_outcome({});
   return {};
 }
@@ -221,6 +228,7 @@ Result<void> Snapshots::snapshot_to_file(const RdbWriteOptions& what, bool tempo
   SKEIN_ASSERT(!job_);
   const bool whole = !temporary && what.with_keys && what.with_functions;
   if (whole) last_try_ = read_boot_clock();
+  if (whole) retry_save_at_.reset();
   if (whole && config_->dbfilename.empty()) {
     if (!is_optional) set_outcome(Error("dbfilename is empty"));
     return refuse_without_name("Can't save in background");
@@ -323,7 +331,15 @@ void Snapshots::drop_job(std::string_view why) {
   });
 }
 
-std::size_t Snapshots::memory() const { return runner_->memory() + runner_->flushed_bytes(); }
+std::size_t Snapshots::memory() const {
+  // This covers the buffers of the encoder, the writer and the pipe.
+  constexpr std::size_t kBuffers = std::size_t{1} << 20;
+  return runner_->memory() + runner_->flushed_bytes() + (job_ ? kBuffers : 0);
+}
+
+std::uint64_t Snapshots::read_resident() { return read_resident_memory().anonymous; }
+
+void Snapshots::purge() { give_back_unused_memory(); }
 
 void Snapshots::check_memory() {
   using enum SnapshotMemoryGuard::Verdict;
@@ -332,8 +348,7 @@ void Snapshots::check_memory() {
   const std::uint64_t limit = runner_->is_encoding() ? config_->container_memory_limit : 0;
   if (limit == 0) return set_write_pause(false);
   const auto verdict = memory_guard_.check(
-      {.now = read_boot_clock(), .limit = limit, .held = memory(), .progress = runner_->progress()},
-      [] { return read_resident_memory().anonymous; });
+      {.now = read_boot_clock(), .limit = limit, .held = memory(), .progress = runner_->progress()});
   if (verdict == kCancel) return cancel_for_memory(SnapshotShortage::kCancelled);
   if (verdict == kCancelStalled) return cancel_for_memory(SnapshotShortage::kStalled);
   if (verdict == kPauseWrites &&
@@ -350,8 +365,8 @@ void Snapshots::check_memory() {
 void Snapshots::cancel_for_memory(SnapshotShortage shortage) {
   const bool has_stalled = shortage == SnapshotShortage::kStalled;
   const std::string why = fmt::format(
-      "cancelled, because {} MiB of queued data would exceed the container's memory limit of {} MiB",
-      megabytes(memory()), megabytes(config_->container_memory_limit));
+      "cancelled, because a longer queue would exceed the container's memory limit of {} MiB ({} MiB are resident)",
+      megabytes(config_->container_memory_limit), megabytes(read_resident()));
   log_.warning(fmt::format("Background {} {}. {}", job_->name(), why,
                            has_stalled
                                ? fmt::format("The disk or peer took nothing for {} s while writes were "
@@ -362,9 +377,10 @@ void Snapshots::cancel_for_memory(SnapshotShortage shortage) {
   job_->lacks_memory = true;
   if (job_->is_base) base_ok_ = false;
   if (job_->is_save) {
-    is_save_cancelled_ = true;
-    // Other callers retry by themselves.
-    if (!job_->on_file) scheduled_ = true;
+    // Only the first retry comes at once. A caller that waits for the file retries by itself.
+    const bool waits = std::exchange(is_save_cancelled_, true) || has_stalled;
+    if (!job_->on_file)
+      retry_save_at_ = read_boot_clock() + (waits ? SnapshotMemoryGuard::kAfterStall : seconds{0});
   }
   drop_job(why);
   shortage_ = shortage;
@@ -397,13 +413,11 @@ void Snapshots::on_cron(MonoTime now) {
   if (due == nullptr) turns_.reset();
   if (job_ || loading_.is_loading()) return;
   if ((!last_ok_ && now - last_try_ <= kRetryDelay) || SnapshotWriter::is_disk_hung()) return;
-  if (shortage_ == SnapshotShortage::kStalled && is_save_cancelled_ &&
-      now - shortage_at_ < SnapshotMemoryGuard::kAfterStall)
-    return;
+  if (now < retry_save_at_ && !scheduled_) return;
   if (due != nullptr && is_own_turn(*due, now)) {
     log_.notice(fmt::format("{} changes in {} seconds. Saving...", due->changes, due->within.count()));
     (void)save_in_background();
-  } else if (scheduled_) {
+  } else if (scheduled_ || retry_save_at_) {
     scheduled_ = !save_in_background();
   } else if (!last_ok_ && config_->may_replicate_synchronously() && config_->stop_writes_on_bgsave_error &&
              !config_->save.empty()) {

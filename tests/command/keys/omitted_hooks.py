@@ -20,7 +20,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 
 # Each row has a name, a file, the hook's text, and its replacement, in which ON stands for "the hook is not omitted".
 HOOKS = [
-    ("key hook", "keyspace/pending_keys.cc", "if (!tables.has_pending()) return;", "if (!ON || !tables.has_pending()) return;"),
+    ("key hook", "keyspace/pending_keys.cc", "if (!place) return;", "if (!ON || !place) return;"),
+    ("borrowed string", "keyspace/pending_keys.cc", "taker_.before_frozen_changes(", "if (ON) taker_.before_frozen_changes("),
     ("key removal", "keyspace/database.cc", "  announce_change(key);\n  const bool expiring", "  if (ON) announce_change(key);\n  const bool expiring"),
     ("rename", "keyspace/database.cc", "  announce_change(key);\n  const auto at", "  if (ON) announce_change(key);\n  const auto at"),
     ("lost slot", "keyspace/database.cc", "    announce_change(key);\n    // The key was", "    if (ON) announce_change(key);\n    // The key was"),
@@ -100,7 +101,7 @@ def build_program(build, folder):
 def passes(program, hook, seeds):
     environment = {**os.environ, "SKEIN_OMITTED_HOOK": hook, "SKEIN_SNAPSHOT_SEEDS": str(seeds)}
     try:
-        done = subprocess.run([program, "--gtest_filter=SnapshotEquality.HoldsUnderRandomWrites"], env=environment,
+        done = subprocess.run([program, "--gtest_filter=SnapshotEquality.*", "--gtest_fail_fast"], env=environment,
                               capture_output=True, timeout=600, check=False)
     except subprocess.TimeoutExpired:
         return False

@@ -226,6 +226,57 @@ TEST(SnapshotEquality, HoldsForLongStrings) {
   }
 }
 
+// A long element is copied in several steps, unless its value changes meanwhile.
+TEST(SnapshotEquality, HoldsForLongElements) {
+  const std::string element = std::string(300'000, 'a') + std::string(300'000, 'b');
+  const std::pair<std::vector<std::string>, std::vector<std::string>> cases[] = {
+      {{"HSET", "k", element, element, "f", "v"}, {"HSET", "k", element, std::string(element.size(), 'c')}},
+      {{"SADD", "k", element, "m"}, {"SREM", "k", element}},
+      {{"ZADD", "k", "1", element, "2", "m"}, {"ZREM", "k", element}},
+      {{"RPUSH", "k", element, "e", element}, {"LSET", "k", "0", std::string(element.size(), 'c')}},
+      {{"XADD", "k", "1-1", "f", element}, {"XTRIM", "k", "MAXLEN", "0"}},
+      {{"JSON.SET", "k", "$", '"' + element + '"'}, {"JSON.SET", "k", "$", "1"}},
+  };
+  CommandBed bed;
+  CommandBed replay;
+  for (const auto& [fill, change] : cases) {
+    for (const SnapshotKind kind : {SnapshotKind::kRdb, SnapshotKind::kBase}) {
+      for (const int steps_before : {0, 3, 5}) {
+        SCOPED_TRACE(fmt::format("{} after {} steps", change[0], steps_before));
+        bed.run("DEL", "k");
+        bed.run(fill);
+        SteppedSnapshot snapshot(bed.keyspace, kind, {}, {});
+        for (int step = 0; step < steps_before; ++step) {
+          snapshot.encoder->step();
+          EXPECT_TRUE(snapshot.encoder->memory() < 200'000 || fill[0] == "JSON.SET");
+          snapshot.write_chunks(true);
+        }
+        bed.run(change);
+        bed.run("SET", "reuses the memory", std::string(element.size(), 'd'));
+        snapshot.finish_and_compare(replay);
+        bed.run("DEL", "reuses the memory");
+      }
+    }
+  }
+}
+
+TEST(SnapshotMemory, ACommandThatFindsNoRoomCancelsTheSnapshot) {
+  CommandBed bed;
+  CommandBed replay;
+  std::vector<std::string> command{"DEL"};
+  for (int i = 0; i < 1000; ++i)
+    bed.run("SET", command.emplace_back(std::to_string(i)), std::string(4000, 'v'));
+  bed.run("SET", "stays", "v");
+  {
+    const SteppedSnapshot cancelled(bed.keyspace, SnapshotKind::kRdb, {}, {});
+    cancelled.encoder->limit_memory([](std::size_t /*bytes*/) { return false; });
+    EXPECT_EQ(bed.run(command), integer(1000));
+    EXPECT_TRUE(cancelled.encoder->lacks_memory());
+    EXPECT_EQ(cancelled.encoder->memory(), 0U);
+  }
+  SteppedSnapshot(bed.keyspace, SnapshotKind::kRdb, {}, {}).finish_and_compare(replay);
+}
+
 TEST(SnapshotEquality, IsTheSameFileWithoutWrites) {
   CommandBed bed;
   CommandBed replay;

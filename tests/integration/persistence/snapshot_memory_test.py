@@ -247,7 +247,7 @@ class FullCache(SnapshotTest):
     def stall_retry(self, server, sink):
         sink.set(STALLED)
         self.write_until(lambda: "stall" in shortage(server), "the stalled retry to be cancelled")
-        self.assertIn("took nothing for 2 s", server.log())
+        self.assertIn("took nothing for 5 s", server.log())
         self.assertIn("stalled", findings(server)["kSnapshotLacksMemory"]["text"])
         self.assert_serves(server)
 

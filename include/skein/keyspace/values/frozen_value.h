@@ -16,8 +16,8 @@
 
 namespace skein {
 
-// A piece of a value, which is valid only during the call that receives it. Fields and members come in any
-// order, and all other parts in the order of the value.
+// A piece of a value. It is valid only during the call that receives it, except as read_some() says. Fields
+// and members come in any order, and all other parts in the order of the value.
 //
 //   Type                    Part                              `count`
 //   Hash, set               `name`, `bytes` and `expiry`      1
@@ -42,6 +42,7 @@ class FrozenValue {
 
   [[nodiscard]] virtual bool is_read() const = 0;
   // Reads the next few parts, which may be none. A range has about `range_bytes`. Requires !is_read().
+  // The bytes of a part above 128 KiB stay valid until the next call, or until the value changes.
   virtual void read_some(std::size_t range_bytes, VisitPart visit) = 0;
   // Returns false while the value has marks that only further reading clears.
   [[nodiscard]] virtual bool may_thaw() const { return true; }

@@ -31,7 +31,7 @@ class Log;
 class SnapshotRunner;
 struct SavePoint;
 
-class Snapshots final : public SnapshotActions {
+class Snapshots final : public SnapshotActions, private SnapshotMemoryGuard::Process {
  public:
   class Owner {
    public:
@@ -166,6 +166,8 @@ class Snapshots final : public SnapshotActions {
   [[nodiscard]] double share_done() const;
   [[nodiscard]] std::optional<std::int64_t> seconds_left(MonoTime now) const;
   void tell_progress(MonoTime now);
+  std::uint64_t read_resident() override;
+  void purge() override;
   void check_memory();
   void cancel_for_memory(SnapshotShortage shortage);
   void set_write_pause(bool on);
@@ -190,12 +192,13 @@ class Snapshots final : public SnapshotActions {
   DumpFile dump_;
   std::unique_ptr<SnapshotRunner> runner_;
   std::unique_ptr<Job> job_;
-  SnapshotMemoryGuard memory_guard_;
+  SnapshotMemoryGuard memory_guard_{*this};
   bool pauses_writes_ = false;
   // What the container's limit has done to the latest snapshot, and when.
   SnapshotShortage shortage_ = SnapshotShortage::kNone;
   MonoTime shortage_at_{};
   bool is_save_cancelled_ = false;  // The last save was cancelled for lack of memory, which stops no writes.
+  std::optional<MonoTime> retry_save_at_;  // No automatic save starts earlier.
   std::optional<LargeSnapshot> large_snapshot_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   Now last_save_;

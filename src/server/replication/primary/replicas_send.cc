@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <skein/base/clock.h>
+#include <skein/base/memory.h>
 #include <skein/base/wire_words.h>
 #include <skein/command/table/command.h>
 #include <skein/config/config.h>
@@ -257,6 +258,11 @@ void Replicas::spill(Follower& follower, const LagLimit& limit) {
   std::uint64_t begin_at = hard / 2;
   if (limit.soft != 0 && (begin_at == 0 || limit.soft < begin_at)) begin_at = limit.soft;
   if (begin_at == 0) return;
+  // A full cache in a container has little room for the stream.
+  if (const std::uint64_t container = parts_.config->container_memory_limit; container != 0) {
+    const std::uint64_t unused = container - std::min<std::uint64_t>(container, allocated_bytes());
+    begin_at = std::min(begin_at, std::max<std::uint64_t>(unused / 8, kSpillStep / 2));
+  }
   const std::uint64_t keep = follower.spill ? std::min<std::uint64_t>(begin_at, kSpillStep) : begin_at;
   if (follower.stream->behind() < keep) return;
   const std::string name = name_of_replica(follower.session);

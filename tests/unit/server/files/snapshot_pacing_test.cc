@@ -32,7 +32,7 @@ TEST(SnapshotShare, IsAllOfAnIdleThreadAndAnEighthOfABusyOne) {
     EXPECT_NEAR(measure_snapshot_share(microseconds{turn}), 0.125, 0.01) << turn;
 }
 
-class SnapshotInContainer : public testing::Test {
+class SnapshotInContainer : public testing::Test, public SnapshotMemoryGuard::Process {
  protected:
   using enum SnapshotMemoryGuard::Verdict;
 
@@ -40,16 +40,19 @@ class SnapshotInContainer : public testing::Test {
   SnapshotMemoryGuard::Verdict check(std::uint64_t held_mib, milliseconds later = milliseconds{1}) {
     now_ += later;
     peak_mib_ = std::max(peak_mib_, held_mib);
-    return guard_.check({.now = now_, .limit = limit_, .held = held_mib << 20, .progress = progress_},
-                        [this] { return (900 + peak_mib_) << 20; });
+    return guard_.check({.now = now_, .limit = limit_, .held = held_mib << 20, .progress = progress_});
   }
+  std::uint64_t read_resident() override { return (data_mib_ + unused_mib_ + peak_mib_) << 20; }
+  void purge() override { unused_mib_ = 0; }
   void cancel_first_attempt() {
     ASSERT_EQ(check(60), kContinue);
     ASSERT_EQ(check(70), kCancel);
     guard_.on_ended(false);
   }
 
-  SnapshotMemoryGuard guard_;
+  SnapshotMemoryGuard guard_{*this};
+  std::uint64_t data_mib_ = 900;
+  std::uint64_t unused_mib_ = 0;
   MonoTime now_{seconds{1}};
   std::uint64_t limit_ = std::uint64_t{1000} << 20;
   std::uint64_t peak_mib_ = 0;
@@ -74,7 +77,7 @@ TEST_F(SnapshotInContainer, TheRetryPausesWritesUntilItsMemoryHasShrunk) {
 TEST_F(SnapshotInContainer, AStallEndsThePauseAndNoAttemptPausesWritesForAMinute) {
   cancel_first_attempt();
   EXPECT_EQ(check(20, seconds{5}), kPauseWrites);
-  EXPECT_EQ(check(20, milliseconds{1999}), kPauseWrites);
+  EXPECT_EQ(check(20, milliseconds{4999}), kPauseWrites);
   EXPECT_EQ(check(20), kCancelStalled);
   for (int attempt = 0; attempt < 3; ++attempt) {
     guard_.on_ended(false);
@@ -82,6 +85,22 @@ TEST_F(SnapshotInContainer, AStallEndsThePauseAndNoAttemptPausesWritesForAMinute
   }
   guard_.on_ended(false);
   EXPECT_EQ(check(20, seconds{3}), kPauseWrites);
+}
+
+TEST_F(SnapshotInContainer, UnusedPagesArePurgedBeforeAnythingIsCancelledOrPaused) {
+  unused_mib_ = 90;
+  cancel_first_attempt();
+  EXPECT_EQ(check(20), kPauseWrites);
+  unused_mib_ = std::exchange(data_mib_, 0);
+  EXPECT_EQ(check(20, seconds{1}), kContinue);
+}
+
+TEST_F(SnapshotInContainer, ACommandThatLeavesNoRoomMakesTheRetryPaced) {
+  unused_mib_ = 90;
+  EXPECT_TRUE(guard_.has_room(std::uint64_t{80} << 20, limit_));
+  EXPECT_FALSE(guard_.has_room(std::uint64_t{95} << 20, limit_));
+  guard_.on_ended(false);
+  EXPECT_EQ(check(70), kPauseWrites);
 }
 
 TEST_F(SnapshotInContainer, PacingEndsWithASnapshotThatDidNotNeedIt) {
