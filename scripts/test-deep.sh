@@ -250,7 +250,8 @@ deep_encryption() {
 # Skein beside other versions of Redis and Valkey. The tests of one that cannot be had are skipped, and it is named last.
 deep_families() {
   local got test status=0
-  build release skein-server
+  build release skein-server disk_recorder
+  export SKEIN_DISK_RECORDER=$root/build/release/tests/integration/libdisk_recorder.so
   got=$(scripts/get-families.sh)
   for test in tests/integration/families/*_test.py tests/integration/process/{takeover_check,edited_files}_test.py \
     tests/integration/data_paths/other_servers_test.py tests/integration/persistence/snapshot_memory_test.py; do

@@ -9,6 +9,7 @@
 #include <skein/scripting/scripts.h>
 #include <skein/services/followed_primary.h>
 #include <skein/services/replication_actions.h>
+#include <skein/services/snapshot_actions.h>
 #include <skein/session/session_line.h>
 #include <skein/session/session_registry.h>
 #include <skein/session/waiting_room.h>
@@ -180,7 +181,8 @@ void write_memory_section(const InfoSource& from, InfoText& to) {
   to.field("mem_fragmentation_bytes", difference(facts.resident, facts.used_memory),
            gauge("redis_mem_fragmentation_bytes"));
   const ReplicationFacts replication = from.services.replication.replication_facts();
-  to.field("mem_not_counted_for_evict", facts.uncounted_memory,
+  to.field("mem_not_counted_for_evict",
+           facts.uncounted_memory + from.services.snapshots.persistence_facts().memory_now,
            gauge("redis_mem_not_counted_for_eviction_bytes"));
   to.zeros({"mem_overhead_db_hashtable_rehashing"});
   to.field("mem_replication_backlog", replication.log_memory - replication.memory_beyond_backlog,
