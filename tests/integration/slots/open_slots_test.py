@@ -65,12 +65,14 @@ class HalfMoved(unittest.TestCase):
 
     def all_are_seen(self):
         views = [unless_loading(lambda server=server: nodes(server)) for server in self.cluster.servers]
-        return all(rows and not any("fail" in flag for row in rows.values() for flag in row["flags"]) for rows in views)
+        if not all(rows and not any("fail" in flag for row in rows.values() for flag in row["flags"]) for rows in views):
+            return False
+        # A restarted primary claims its slots until it has heard of its successor.
+        roles = [{node: row["master"] for node, row in rows.items()} for rows in views]
+        return all(each == roles[0] for each in roles)
 
     def fixed(self, server):
         wait_until(self.all_are_seen, 30, "all to be there again")
-        # A restarted primary claims its slots until it has heard of its successor.
-        self.cluster.wait_agreed()
         done = run_redis_cli("--cluster", "fix", server.address, "--cluster-yes", given="yes\n" * 4, timeout=60)
         self.assertEqual(0, done.returncode, done.stdout)
         self.cluster.wait_agreed()
