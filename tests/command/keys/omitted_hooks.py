@@ -15,6 +15,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 
@@ -98,11 +99,12 @@ def build_program(build, folder):
     return program
 
 
-def passes(program, hook, seeds):
-    environment = {**os.environ, "SKEIN_OMITTED_HOOK": hook, "SKEIN_SNAPSHOT_SEEDS": str(seeds)}
+def passes(program, hook, timeout=None):
+    # Freed memory is overwritten, so that reading it gives wrong bytes.
+    environment = {**os.environ, "SKEIN_OMITTED_HOOK": hook, "SKEIN_SNAPSHOT_SEEDS": "300", "MALLOC_CONF": "junk:free"}
     try:
-        done = subprocess.run([program, "--gtest_filter=SnapshotEquality.*", "--gtest_fail_fast"], env=environment,
-                              capture_output=True, timeout=600, check=False)
+        done = subprocess.run([program, "--gtest_filter=Snapshot*", "--gtest_fail_fast"], env=environment,
+                              capture_output=True, timeout=timeout, check=False)
     except subprocess.TimeoutExpired:
         return False
     return done.returncode == 0
@@ -112,8 +114,10 @@ def main():
     build = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else ROOT / "build" / "release").resolve()
     with tempfile.TemporaryDirectory() as folder:
         program = build_program(build, pathlib.Path(folder))
-        assert passes(program, "none", 150), "the test fails with all hooks"
-        missed = [name for name, *_ in HOOKS if passes(program, name, 2000)]
+        begun = time.monotonic()
+        assert passes(program, "none"), "the test fails with all hooks"
+        timeout = 5 * (time.monotonic() - begun)
+        missed = [name for name, *_ in HOOKS if passes(program, name, timeout)]
     print(f"The test failed without {len(HOOKS) - len(missed)} of {len(HOOKS)} hooks. Not noticed: {', '.join(missed) or 'none'}")
     return 1 if missed else 0
 

@@ -310,6 +310,18 @@ TEST(SnapshotChecks, AMissedChangeFailsTheSnapshotAndTheNextOneIsClean) {
   }
 }
 
+// The caller of a flush may free the tables on another thread.
+TEST(SnapshotChecks, AFlushDoesNotReturnTablesWithFrozenValues) {
+  CommandBed bed;
+  CommandBed replay;
+  bed.line("SETRANGE k 20000 x");
+  SteppedSnapshot snapshot(bed.keyspace, SnapshotKind::kRdb, {}, {});
+  bed.line("APPEND k y");
+  EXPECT_TRUE(bed.keyspace.flush(-1).empty());
+  EXPECT_TRUE(snapshot.encoder->release_flushed().empty());
+  snapshot.finish_and_compare(replay);
+}
+
 TEST(SnapshotMemory, ChangesOfALargeValueKeepOnlyTheirParts) {
   const std::pair<std::string_view, std::string_view> cases[] = {
       {"HSET k {0} a-value-of-some-length-{0}", "HSET k 7 new"},
