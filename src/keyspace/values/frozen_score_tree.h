@@ -57,7 +57,7 @@ class FrozenScoreTree final : public FrozenValue, private ScoreTree::EditObserve
   }
 
   static std::size_t memory_of(const std::string& copy) {
-    return sizeof copy + allocation_size(copy.capacity() + 1);
+    return sizeof(std::string) + allocation_size(copy.capacity() + 1);
   }
 
   // Returns whether the leaf was pending.
