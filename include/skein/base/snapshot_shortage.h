@@ -5,7 +5,7 @@
 
 namespace skein {
 
-// What the container's memory limit has done to the running or latest snapshot.
+// How the server kept the running or latest snapshot within the container's memory limit.
 enum class SnapshotShortage : std::uint8_t {
   kNone,
   kCancelled,    // It was cancelled, and the next one may slow down writes.

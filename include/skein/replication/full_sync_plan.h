@@ -71,8 +71,8 @@ class FullSyncPlan {
     SnapshotWish wish;
     std::vector<Number> who;  // in the order they came
   };
-  // The snapshot to begin now; nothing while another is under way, nobody waits, or who waits
-  // is given time for others to come. Asked again after every event and now and then.
+  // Returns the snapshot to start now. Returns nothing if one is running, no replica is waiting, or the
+  // delay for more replicas to join has not passed. Call it after every event and periodically.
   [[nodiscard]] std::optional<Start> next_start(MonoTime now, const FullSyncPolicy& policy,
                                                 bool is_busy) const;
   // It has been begun, with the data as of `at`.

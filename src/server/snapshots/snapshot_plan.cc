@@ -58,7 +58,8 @@ Result<void> write_snapshot_file(const SnapshotPlan& plan, const std::string& pa
   return install_snapshot_file(*file, path, plan.origins, plan.place);
 }
 
-// The fsync takes long, so it comes first. A file that somebody has placed meanwhile is then kept too.
+// Callers fsync before this function checks `path`, so that the check also preserves an RDB file that
+// another process put there during a slow fsync.
 Result<void> install_snapshot_file(NewFile& file, const std::string& path, const DumpOrigins* origins,
                                    const DumpTarget* place) {
   if (place == nullptr) return file.commit(path);

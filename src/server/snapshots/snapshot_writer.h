@@ -1,7 +1,7 @@
 // The thread that compresses a background snapshot's chunks and writes them to a file or a pipe.
 //
-// It sees only bytes. Nobody joins it, so a hung disk cannot stop the server. All functions are for
-// the main thread.
+// The thread receives encoded bytes and never reads the keyspace. It is never joined, so a hung disk
+// cannot block the server. Only the main thread may call these functions.
 #pragma once
 
 #include <cstddef>

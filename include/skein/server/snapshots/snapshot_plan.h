@@ -1,4 +1,4 @@
-// What a snapshot contains and where it goes, and how to write one in the foreground.
+// Declares the options of a snapshot, and the functions that write one in the foreground.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +26,7 @@ struct SnapshotPlan {
   bool as_commands = false;  // a base of the append-only file that is no snapshot
   bool with_time = false;    // of it: append_only::BaseOptions
   std::string cpu_list{};    // The affinity of a background snapshot's writer thread.
-  // Of a dump: it may take the place of somebody else's, of a link or of a mounted file.
+  // These are set for the RDB file, whose path may be another server's file, a symlink or a bind mount.
   const DumpOrigins* origins = nullptr;
   const DumpTarget* place = nullptr;
   std::span<const Slot> slots{};           // For a slot migration: only their keys are written, as commands.

@@ -194,7 +194,7 @@ class Snapshots final : public SnapshotActions, private SnapshotMemoryGuard::Pro
   std::unique_ptr<Job> job_;
   SnapshotMemoryGuard memory_guard_{*this};
   bool pauses_writes_ = false;
-  // What the container's limit has done to the latest snapshot, and when.
+  // Whether and when the latest snapshot was cancelled or slowed writes to stay within the memory limit.
   SnapshotShortage shortage_ = SnapshotShortage::kNone;
   MonoTime shortage_at_{};
   bool is_save_cancelled_ = false;  // The last save was cancelled for lack of memory, which stops no writes.
