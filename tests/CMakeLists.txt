@@ -153,7 +153,7 @@ if(NOT SKEIN_LARGE_UNITS)
 endif()
 
 # Extracts the C++ blocks of the page on adding a command, so that a test can compile and run them.
-set(page ${CMAKE_SOURCE_DIR}/docs/internals/adding-a-command.md)
+set(page ${CMAKE_SOURCE_DIR}/docs/internals/extending.md)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${page})
 file(READ ${page} rest)
 set(example "")
