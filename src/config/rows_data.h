@@ -18,8 +18,8 @@ inline constexpr std::string_view kFsyncWords[] = {"everysec", "always", "no"};
 inline constexpr std::string_view kAlwaysLazy = "Skein always frees large values in the background";
 
 inline constexpr std::array kKeyspaceRows{
-    /// The Redis version that the server reports, and whose [replies](redis-versions.md) it gives where the
-    /// two versions differ. Skein only.
+    /// The Redis version that the server reports, and whose [replies](differences.md#redis-versions) it
+    /// gives where the two versions differ. Skein only.
     choice<&S::redis_compat_version>("redis-compat-version", "7.0", kCompatVersionWords)
         .at_start()
         .trait(kAcceptsCurrentValue),

@@ -103,8 +103,8 @@ inline constexpr std::array kNetworkRows{
     /// `maxmemory`; 0 means no limit.
     memory<&S::maxmemory_clients>("maxmemory-clients", "0", -100, kLongMax).as(ValueKind::kMemoryOrPercent),
     /// Takes `<class> <hard> <soft> <seconds>`, and disconnects a client whose pending output exceeds the
-    /// hard limit, or exceeds the soft limit for that long. See [Replication](../internals/replication.md)
-    /// for replicas in a full sync.
+    /// hard limit, or exceeds the soft limit for that long. A replica in a full sync gets
+    /// [more room](differences.md#on-the-primary).
     special("client-output-buffer-limit",
             "normal 0 0 0 slave 268435456 67108864 60 pubsub 33554432 8388608 60", kOutputLimitField)
         .trait(kManyWords | kRepeats)

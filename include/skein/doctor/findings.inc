@@ -54,13 +54,13 @@ FINDING(kBoundToLoopback, kWarning, "The other nodes cannot reach this one",
         "`bind` lists only loopback addresses, but `cluster-seeds` has other IP addresses.",
         kNone, kUnsynced | kOutage, kNode)
 FINDING(kOtherNodeFault, kWarning, "Another node has a problem",
-        "Another node reports a full or failing disk, full memory, a rejected login, an unusable certificate, "
-        "or that it would not restart. The finding quotes the first such finding of up to six nodes. Redis and "
-        "Valkey do not report their faults.")
+        "Another node reports a full or failing disk, full memory, a rejected login, an unusable "
+        "certificate, or that it would not restart. The finding quotes up to six nodes. Redis and Valkey "
+        "do not report their faults.")
 FINDING(kFullOfClients, kCritical, "The client limit is reached",
         "The server has reached `maxclients`, which also counts cluster bus connections.")
 FINDING(kSlowScript, kCritical, "A script is blocking clients",
-        "A [script](scripts.md#long-running-scripts) has been running for at least 100 ms.")
+        "A [script](commands.md#long-running-scripts) has been running for at least 100 ms.")
 FINDING(kDuplicateId, kCritical, "Two addresses have the same node ID",
         "The same node ID answers at two addresses.")
 FINDING(kAddressUnknown, kWarning, "A node's address is unknown",
@@ -73,8 +73,8 @@ FINDING(kReplicaTooOld, kWarning, "A replica's version is too old",
         "dataset](migration.md#compatibility-with-older-replicas).",
         kNone, kUnsynced)
 FINDING(kSnapshotLacksMemory, kWarning, "A snapshot does not fit into the container",
-        "Keys changed faster than the disk or peer took their old values, and the container had no room for "
-        "the queue. The snapshot was cancelled, or its retry slows down writes.",
+        "The container had no room for a [snapshot's queue of old values](configuration.md#snapshots). The "
+        "snapshot was cancelled, or its retry slows down writes.",
         kNone, kStorage | kUnsynced)
 FINDING(kLastSnapshotFailed, kWarning, "The last snapshot failed",
         "The last RDB snapshot failed, but the server still accepts writes.",
@@ -88,9 +88,9 @@ FINDING(kEndRefused, kWarning, "A shutdown was refused",
         "a `SAFE` shutdown found that it owns slots.",
         kStorage)
 FINDING(kSyncSeal, kWarning, "The seal file has a problem",
-        "The node's [seal file](../internals/seal.md) cannot be written (`sync_seal_state:failed`), or could "
-        "not be read at startup (`unreadable`). No write is at risk. `stalled` means that acknowledgements "
-        "have waited over 2 seconds for an fsync of the AOF or the seal, which is critical on a primary.",
+        "The node's [seal file](glossary.md) cannot be written (`sync_seal_state:failed`), or could not be "
+        "read at startup (`unreadable`). No write is at risk. `stalled` means that acknowledgements have "
+        "waited over 2 seconds for an fsync of the AOF or the seal, which is critical on a primary.",
         kStorage)
 FINDING(kSickNode, kWarning, "A node answers, but is sick",
         "A node of a synchronous cluster or a group answers on the bus, but [cannot do its "
@@ -112,8 +112,7 @@ FINDING(kSickNode, kWarning, "A node answers, but is sick",
 // Nodes that do not answer. A known reason comes before the plain fact.
 FINDING(kShutOut, kCritical, "Most nodes reject this node's connections",
         "Most peers close this node's bus connections because of a TLS, password or cluster secret "
-        "mismatch. The finding clears when they answer, or one minute after the last attempt. A proxy that "
-        "accepts connections for a stopped node can also trigger it.",
+        "mismatch. A proxy that accepts connections for a stopped node can also trigger it.",
         kRejected, kSilent | kNoQuorum | kAbsence)
 FINDING(kCallRefused, kWarning, "Some nodes reject bus connections",
         "This is like [`kShutOut`](#kshutout), for a minority of the peers.",
@@ -133,8 +132,8 @@ FINDING(kIsolated, kWarning, "Most nodes are unreachable",
         "promote anything, ask a node on the other side of the partition, which may still be serving.",
         kSilent, kMissingNode, kNode, kUnreachable)
 FINDING(kNodesUnreachable, kWarning, "A host or node is unreachable",
-        "The named nodes, host or zone do not answer, and other findings result from that. The finding is "
-        "only a notice if it has no worse consequence and includes none of this shard's acceptors.",
+        "The named nodes, host or zone do not answer. The finding is only a notice if it has no worse "
+        "consequence and includes none of this shard's acceptors.",
         kSilent, kMissingNode, kNode, kUnreachable)
 
 // Their consequences. The first one that is found gives the advice for nodes that are gone for good.
@@ -147,10 +146,10 @@ FINDING(kMinority, kCritical, "Too few primaries are reachable",
         "down](../guide/troubleshooting.md#when-a-shard-stays-down).",
         kNoQuorum, kOutage, kVoters)
 FINDING(kSyncNoQuorum, kCritical, "A shard has lost its quorum",
-        "Too few of a shard's acceptors answer, or can write their `cluster-config-file`. The shard may still "
-        "serve, but it can neither fail over nor continue without a failed replica. Every node reports this "
-        "after about five seconds, and a node that is attempting such a change after one second. With "
-        "`sync-replication auto`, a primary that reaches most primaries replaces the lost acceptors by itself.",
+        "Too few of a shard's acceptors answer, or can write their `cluster-config-file`. The shard may "
+        "still serve, but it can neither fail over nor continue without a failed replica. With "
+        "`sync-replication auto`, a primary that reaches most primaries replaces the lost acceptors by "
+        "itself.",
         kNoQuorum, kOutage, kVoters)
 FINDING(kFailedPrimary, kCritical, "A failed primary has not been replaced",
         "A primary is marked FAIL and [still owns "
@@ -159,13 +158,15 @@ FINDING(kFailedPrimary, kCritical, "A failed primary has not been replaced",
 FINDING(kSyncNoPrimary, kCritical, "A synchronous shard has no primary",
         "A synchronous shard [has no primary](../guide/troubleshooting.md#when-a-shard-stays-down). The "
         "members with the newest writes are unreachable, are [recovering from a "
-        "restart](../internals/recovery.md#waits), or cannot reach most acceptors. With `sync-replication "
-        "auto`, the fix says whether the shard continues by itself, which can lose acknowledged writes.",
+        "restart](../guide/guarantees.md#where-skein-is-down-longer-than-redis), or cannot reach most "
+        "acceptors. With `sync-replication auto`, the fix says whether the shard continues by itself, "
+        "which can lose acknowledged writes.",
         kAbsence, kOutage, kShard)
 FINDING(kHoldingBack, kCritical, "A restarted primary is waiting for newer data",
         "This primary restarted empty, or with older data than one of its replicas. It "
-        "[waits](../internals/recovery.md#waits) for a replica to take over. To continue without that node, "
-        "stop it. `CLUSTER RESET` on a replica discards its newer data for good.",
+        "[waits](../guide/guarantees.md#where-skein-is-down-longer-than-redis) for a replica to take over. "
+        "To continue without that replica, stop it. `CLUSTER RESET` on a replica discards its newer data "
+        "for good.",
         kAbsence, kOutage, kShard)
 FINDING(kNoWriteLease, kCritical, "A primary has no write lease",
         "This primary [blocks writes](../guide/troubleshooting.md#writes-hang-without-an-error) because one "
@@ -192,10 +193,10 @@ FINDING(kSlotsWithoutOwner, kCritical, "Some keys have no primary",
 FINDING(kPrimaryLinkDown, kWarning, "A replica is disconnected from its primary",
         "This replica is disconnected from its primary. A pending or running full sync counts only if a "
         "recent one failed.\n\n"
-        "In a cluster, the replica stays [eligible for automatic failover](../internals/cluster.md#elections) "
-        "for `cluster-node-timeout` × (1 + `cluster-replica-validity-factor`) + `repl-ping-replica-period`. "
-        "With a validity factor of 0, a failover can lose any amount of data. If the replica has not synced "
-        "since a failover, the time is counted from that failover.",
+        "In a cluster, the replica stays eligible for automatic failover for "
+        "`cluster-node-timeout` × (1 + `cluster-replica-validity-factor`) + `repl-ping-replica-period`. "
+        "With a validity factor of 0, a failover can lose any amount of data. If the replica has not "
+        "synced since a failover, the time is counted from that failover.",
         kUnsynced, kUnsynced)
 FINDING(kStreamPaused, kWarning, "A replica is waiting for its new primary",
         "This synchronous replica has been connected to a replaced primary for over 2 seconds, and applies "
@@ -216,10 +217,10 @@ FINDING(kStaleReadsRefused, kCritical, "A disconnected replica refuses clients",
         kUnsynced, kNone, kShard)
 FINDING(kShardDown, kCritical, "A shard is down",
         "A shard has accepted no writes for about five seconds, not counting the time to detect a failed "
-        "primary. Every node reports up to six such shards, and quotes their own findings. Within the "
-        "quotation marks, \"this node\" means the quoted node.\n\n"
-        "A shard is not listed if it refuses clients only because of `cluster-require-full-coverage`, or if "
-        "its primary is reachable and runs Redis or Valkey.",
+        "primary. Every node reports up to six such shards, and quotes their own findings. In a quotation, "
+        "\"this node\" means the quoted node.\n\n"
+        "A shard is not listed if it refuses clients only because of `cluster-require-full-coverage`, or "
+        "if its primary is reachable and runs Redis or Valkey.",
         kOutage)
 FINDING(kStateFail, kCritical, "Clients are refused",
         "`cluster_state` is `fail`. If no other finding gives the cause, the node has just started or "
@@ -229,10 +230,11 @@ FINDING(kNoReplica, kWarning, "A primary has no usable replica",
         "A primary has no replica, or all of its replicas are down or have `cluster-replica-no-failover yes`.",
         kAbsence)
 FINDING(kCannotTakeOver, kWarning, "A node is not fit to take over",
-        "A replica [could not serve as a primary](../internals/successors.md), because of its client port, "
-        "TLS settings, password, files or `maxmemory`. It gets no shutdown handover and does not fail back, "
-        "but a failure can still promote it. The finding also names a primary that may not be promoted again, "
-        "if its shard has only one other candidate.",
+        "A replica could not serve as a primary, because of its client port, TLS settings, password, files "
+        "or `maxmemory`. It gets no shutdown handover and does not fail back, but a failure or a manual "
+        "failover can still promote it. The primary runs this check, so it misses a firewall that blocks "
+        "only clients. The finding also names a primary that may not be promoted again, if its shard has "
+        "only one other candidate.",
         kStorage)
 FINDING(kAwaitingReplica, kWarning, "A shutdown is waiting for a replica",
         "This primary is shutting down with the only running copy of its data, and [waits for a "
@@ -308,11 +310,11 @@ FINDING(kSettingsNotApplied, kCritical, "Nodes do not apply the shared settings"
 FINDING(kRestoreUnfinished, kWarning, "A restore has not finished",
         "[`--restore`](backup.md#restore) or [`--copy`](live-copy.md) is still running or was interrupted.")
 FINDING(kNewerDataDiscarded, kWarning, "Data was discarded that no other node may have",
-        "A full sync or the loss of slots has removed data that no other node is known to have. The finding "
-        "ends when you move the [kept copy](kept-copies.md#last-copies) away or restart the node, or after a "
-        "day if there is no copy.\n\n"
+        "A full sync or the loss of slots has removed data that no other node is known to have. The "
+        "finding ends when you move the [kept copy](kept-copies.md#last-copies) away or restart the node, "
+        "or after a day if there is no copy.\n\n"
         "The copy may contain nothing new if Redis or Skein before 0.2.0 wrote the RDB file, or if the "
-        "replica stopped within a second of the AOF's last write. Replication pings can then count as writes.")
+        "replica stopped within a second of the AOF's last write.")
 FINDING(kRestoreOverridden, kWarning, "A restored file is not being served",
         "The data of a [placed file](kept-copies.md#placed-files) has been replaced. The finding lasts until "
         "you move the kept file away. If you want that data and slots have moved since the backup, [restore "
@@ -332,10 +334,10 @@ FINDING(kFailingOver, kWarning, "A manual failover is blocking writes",
 FINDING(kEnding, kWarning, "The server is shutting down",
         "The server is shutting down, and blocks writes while its replicas catch up.")
 FINDING(kRemovedFromCluster, kWarning, "A removed node is still running",
-        "This node's shard owns no slots and the primaries no longer know the node, or its replica group has "
-        "forgotten it. The report omits other findings about the cluster. To use the node again, run `CLUSTER "
-        "RESET HARD`, which deletes any keys on a replica. Then run `CLUSTER BOOTSTRAP COMMIT` if its "
-        "`cluster-seeds` names a current member, or `redis-cli --cluster add-node` otherwise.")
+        "This node's shard owns no slots and the primaries no longer know the node, or its replica group "
+        "has forgotten it. To use the node again, run `CLUSTER RESET HARD`, which deletes any keys on a "
+        "replica. Then run `CLUSTER BOOTSTRAP COMMIT` if its `cluster-seeds` names a current member, or "
+        "`redis-cli --cluster add-node` otherwise.")
 FINDING(kLoopbackAnnounced, kWarning, "A node announces a loopback address",
         "A node in a multi-host cluster announces a loopback address.")
 FINDING(kAnnouncedNameIsNoAddress, kWarning, "The announced address is invalid",
@@ -343,33 +345,36 @@ FINDING(kAnnouncedNameIsNoAddress, kWarning, "The announced address is invalid",
         "most 45 bytes.")
 FINDING(kResigned, kWarning, "A primary is waiting to be demoted",
         "This primary [asked a Sentinel to replace it during a "
-        "shutdown](../internals/sentinel.md#shutdown-handover), and then restarted or did not exit.")
+        "shutdown](differences.md#sentinel-failover), and then restarted or did not exit. It rejects "
+        "writes meanwhile.")
 FINDING(kWritesLacking, kWarning, "A replica has skipped writes",
-        "This replica has [skipped writes from its primary](../internals/replication.md#applying-the-stream) "
-        "that failed because its keys had different contents. Elections do not take that into account. A full "
-        "sync clears the finding; to force one, restart the replica without its data files.")
+        "This replica has skipped writes that failed because its keys differ from its primary's. It does "
+        "so if it is writable, evicts keys, or had such a failure within the last hour. Elections ignore "
+        "the skipped writes. A full sync clears the finding; to force one, restart the replica without its "
+        "data files.")
 FINDING(kSyncNotActive, kWarning, "Synchronous replication is not active",
-        "With `sync-replication yes`, this shard is not protected yet, or the listed nodes lack that value.\n\n"
-        "With `auto`, the named nodes [keep shards asynchronous](info.md#synchronous-replication). The finding "
-        "is a warning for a replica that is writable or far away. It is only a notice for Redis, Valkey, Skein "
-        "0.4.0 and `sync-replication no`, and on a primary whose start takes over 10 seconds besides the full "
-        "syncs. It leaves out replicas with `cluster-replica-no-failover yes`, and shards whose nodes all have "
-        "`sync-replication no`.")
+        "With `sync-replication yes`, this shard is not protected yet, or the listed nodes lack that "
+        "value.\n\n"
+        "With `auto`, the named nodes [keep shards "
+        "asynchronous](../guide/sync-replication.md#when-a-shard-stays-asynchronous). The finding is a "
+        "warning for a replica that is writable or far away. It is only a notice for Redis, Valkey and "
+        "`sync-replication no`, and if a shard needs over 10 seconds, besides its full syncs, to turn "
+        "synchronous. It leaves out replicas with `cluster-replica-no-failover yes`, and shards whose "
+        "nodes all have `sync-replication no`.")
 FINDING(kReplicaLacksModule, kWarning, "A replica lacks a module",
         "Clients cannot create JSON documents or Bloom filters, because a current or former replica [could "
-        "not load them](modules.md#upgrades-and-other-servers).")
+        "not load them](modules.md#replicas-without-the-modules).")
 FINDING(kQuorumPending, kWarning, "cluster-quorum is not in effect yet",
         "This node's `cluster-quorum` is not in effect, because the cluster [has not switched "
         "yet](../guide/sync-replication.md#turn-it-on). On a node with `primaries` this is only a notice: the "
         "node follows the cluster, but cannot be downgraded.")
 FINDING(kQuorumUnsupported, kWarning, "A node does not support cluster-quorum nodes",
-        "The cluster uses `cluster-quorum nodes`, and a Redis, Valkey or Skein before 0.4.0 has tried to join "
-        "within the last minute, or has taken over a node's ID.")
+        "The cluster uses `cluster-quorum nodes`, and a Redis or Valkey node has tried to join within the "
+        "last minute, or has taken over a node's ID.")
 FINDING(kOpenSlots, kWarning, "A slot migration is unfinished",
         "This node has slots in the migrating or importing state, which is normal only during resharding.")
 FINDING(kOpenSlotsElsewhere, kWarning, "A slot migration has stalled",
-        "Another node has had the same slots open for at least 10 seconds. Each node reports only its first "
-        "64.")
+        "Another node has had the same slots open for at least 10 seconds.")
 FINDING(kEqualEpochs, kWarning, "Primaries have the same config epoch",
         "Two primaries have the same config epoch.")
 FINDING(kForgetDeferred, kWarning, "CLUSTER FORGET is waiting for a failover",
@@ -392,22 +397,20 @@ FINDING(kSecretInRotation, kNotice, "The cluster secret is being rotated",
         "Two cluster secrets are configured, as during a "
         "[rotation](../guide/security.md#cluster-bus-authentication).")
 FINDING(kOldestPeerLowered, kNotice, "An older replica restricts commands",
-        "An older replica has [lowered `oldest-peer`](migration.md#compatibility-with-older-replicas), which "
-        "stays so because that replica may return.")
+        "An older replica has [lowered `oldest-peer`](migration.md#compatibility-with-older-replicas), "
+        "which stays low because that replica may return.")
 FINDING(kSnapshotUsedMemory, kNotice, "The last snapshot needed much memory",
-        "The last background snapshot queued old values of more than a tenth of the used memory, and more "
-        "than 32 MiB.")
+        "The last background snapshot needed over a tenth of the used memory, and over 32 MiB.")
 FINDING(kMemoryFragmented, kNotice, "Memory is fragmented",
         "At least 40% more memory is resident than allocated, and [the "
-        "waste](tuning.md#active-defragmentation) exceeds `active-defrag-ignore-bytes`.")
+        "waste](configuration.md#active-defragmentation) exceeds `active-defrag-ignore-bytes`.")
 FINDING(kTailDiscarded, kNotice, "A failover has lost unreplicated writes",
         "A failover has lost the [last writes of the former primary](kept-copies.md#tails), and this node had "
         "them. The finding ends with the copy or a restart, or after a day if there is no copy.")
 FINDING(kKeptCopies, kNotice, "Copies of replaced data were kept",
         "Skein has [preserved a data file under another name](kept-copies.md).")
 FINDING(kIoThreadsCapped, kNotice, "io-threads exceeds the available cores",
-        "[`io-threads`](tuning.md#io-threads) is higher than the number of CPU cores that the process may "
-        "use.")
+        "[`io-threads`](configuration.md#io-threads) exceeds the number of cores that the process may use.")
 FINDING(kTooFewPrimaries, kNotice, "Too few primaries for a failover",
         "Only one or two primaries own slots.")
 FINDING(kSpareWaiting, kNotice, "A new node has not chosen a primary",
@@ -442,9 +445,9 @@ FINDING(kSyncStillAcceptor, kNotice, "A stopping node's vote is still needed",
         "`SHUTDOWN NOW` ends the wait, but those shards may then report [`kSyncNoQuorum`](#ksyncnoquorum) "
         "until this node returns.")
 FINDING(kReplacementWaiting, kNotice, "A cache is waiting for nodes before it heals",
-        "A cache with `cluster-replace-by-hostname yes` needs a [repair](../internals/node-replacement.md), "
-        "but a node that may have data has neither answered nor been replaced. On Kubernetes, look for pods "
-        "that are pending or stuck in termination.")
+        "A cache with `cluster-replace-by-hostname yes` needs a "
+        "[repair](../guide/kubernetes.md#without-volumes), but a node that may have data has neither "
+        "answered nor been replaced. On Kubernetes, look for pods that are pending or stuck in termination.")
 FINDING(kNoAof, kNotice, "Synchronous replication runs without an AOF",
         "This node has `sync-replication yes`, but no AOF. Witnesses and caches with "
         "`cluster-replace-by-hostname yes` do not get this notice.")
@@ -459,8 +462,8 @@ FINDING(kPrimaryDown, kCritical, "The primary is down",
         "The primary is down, and no replica has been promoted.",
         kNone, kNone, kSentinel)
 FINDING(kPromotedByHand, kCritical, "A replica was promoted manually",
-        "A replica was [promoted manually](../internals/sentinel.md#manually-promoted-replicas), but the "
-        "Sentinel still directs clients to the old primary.",
+        "A replica was [promoted manually](differences.md#sentinel-failover), but the Sentinel still "
+        "directs clients to the old primary.",
         kNone, kNone, kSentinel)
 FINDING(kTwoPrimaries, kCritical, "Two primaries have accepted writes",
         "Both a manually promoted replica and the old primary have accepted writes.",
@@ -509,8 +512,7 @@ FINDING(kReplicaCutOff, kWarning, "A replica is disconnected from its primary",
         "A replica is running but is disconnected from its primary.",
         kNone, kNone, kSentinel)
 FINDING(kUnrelatedServer, kWarning, "An unrelated server has a monitored address",
-        "A server with unrelated data [reuses the address of a monitored "
-        "server](../internals/sentinel.md#another-server-at-a-members-address).",
+        "A server with unrelated data reuses the address of a monitored server.",
         kNone, kNone, kSentinel)
 FINDING(kTilt, kCritical, "The Sentinel is in TILT mode",
         "The Sentinel was frozen and is in TILT mode, which suspends failure detection for 30 seconds.",
