@@ -182,7 +182,8 @@ FINDING(kNotFormed, kCritical, "The cluster or group is not formed yet",
         "[adoption](replica-groups.md#an-interrupted-conversion) to be decided. If a node that was chosen as "
         "a primary was lost before it took its slots, run `redis-cli --cluster fix <any node>`.\n\n"
         "A seed that starts from a standalone server's dump can have keys in every slot. It then serves "
-        "clients alone, because no slots remain for the other shards. Start with `cluster-shards 1` and rebalance afterward, or use a [live copy](live-copy.md).",
+        "clients alone, because no slots remain for the other shards. Start with `cluster-shards 1` and "
+        "rebalance afterward, or use a [live copy](live-copy.md).",
         kAbsence, kOutage)
 FINDING(kSlotsWithoutOwner, kCritical, "Some keys have no primary",
         "This node knows no owner for the listed slots.\n\n"
