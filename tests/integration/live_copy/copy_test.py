@@ -245,7 +245,7 @@ class Checks(Pair):
         fill_large_keys(source, elements=3000)
         source.ask("CONFIG", "SET", "latency-tracking", "no", "maxmemory", int(source.info()["used_memory"]) + 1_500_000)  # This forces pieces.
         source.ask("FUNCTION", "LOAD", LIBRARY % ("lib", "f", 1))
-        users = [shlex.split(line) for line in script_of("live-copy", "Permissions", "reference", "text").replace("\\\n", "").splitlines()]
+        users = [shlex.split(line) for line in script_of("tools", "Copy permissions", "reference", "text").replace("\\\n", "").splitlines()]
         for server, user in zip((source, target), users):
             server.ask(*user)
         config = source.folder / "source.conf"
