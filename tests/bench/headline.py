@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Measures Skein and other servers, and updates the figures in README.md and docs/performance.md.
+"""Measures Skein and other servers, and updates the figures in README.md and docs/measurements.md.
 
   headline.py valkey-server redis-server   measures, saves tests/bench/headline.json, and updates the pages
   headline.py                              only regenerates the chart and the tables from that file
@@ -109,7 +109,7 @@ def main() -> None:
     elif not saved.exists():
         parser.error(f"{saved} does not exist: name at least one server to compare with")
     publish(json.loads(saved.read_text()), REPOSITORY)
-    print("Updated README.md, docs/performance.md and docs/performance.svg")
+    print("Updated README.md, docs/measurements.md and docs/performance.svg")
 
 
 if __name__ == "__main__":

@@ -61,12 +61,16 @@ def memory_row(results: Results) -> list[str]:
 def readme_table(results: Results) -> str:
     rows = [[title, *(f"{number(THROUGHPUT.summarize(samples)[1])}k requests/s" for samples in servers.values())]
             for title, servers in results["cases"].items()]
+    return table(results, "Measurement", [*rows, memory_row(results)])
+
+
+def group_summary() -> str:
+    """Describes the SET rate that production.py has saved. It is not a row of the table, because that script measures only Skein and Valkey."""
     production = json.loads(pathlib.Path(__file__).with_name("production.json").read_text())
     [rates] = (row["rates"] for row in production["set"] if row["load"] == "50 clients")
-    group = {production["skein"]: f"{number(rates['skein'] / 1000)}k requests/s",
-             production["valkey"]: f"{number(rates['async'] / 1000)}k, or {number(rates['wait'] / 1000)}k with `WAIT`"}
-    rows.append(["SET, production group of three", *(group.get(name, "not measured") for name in results["bytes_per_key"])])
-    return table(results, "Measurement", [*rows, memory_row(results)])
+    skein, asynchronous, waiting = (f"{number(rates[name] / 1000)}k" for name in ("skein", "async", "wait"))
+    return (f"In a group of three nodes that share two cores, {production['skein']} acknowledges {skein} replicated SETs per second. "
+            f"{production['valkey']} reaches {asynchronous} with asynchronous replicas, and {waiting} with `WAIT`.")
 
 
 def chart(results: Results) -> str:
@@ -107,9 +111,9 @@ def replace_generated(page: pathlib.Path, script: str, *paragraphs: str) -> None
 
 def publish(results: Results, root: pathlib.Path) -> None:
     (root / "docs/performance.svg").write_text(chart(results), encoding="utf-8")
-    replace_generated(root / "README.md", "headline.py", readme_table(results))
+    replace_generated(root / "README.md", "headline.py", readme_table(results), group_summary())
     replace_generated(
-        root / "docs/performance.md", "headline.py",
+        root / "docs/measurements.md", "headline.py",
         "![Requests per second for each server and workload](performance.svg)",
         f"These results were measured on {results['date']} on {results['machine']}.\n"
         f"Each cell shows the median of {results['rounds']} samples, followed by the lowest and highest. "

@@ -219,7 +219,7 @@ def main() -> None:
     parser.add_argument("--loads", nargs="+", choices=LOADS, default=list(LOADS))
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=0.3, help="the duration of a sample")
-    parser.add_argument("--publish", action="store_true", help="updates these parts in production.json and docs/performance.md")
+    parser.add_argument("--publish", action="store_true", help="updates these parts in production.json and docs/measurements.md")
     args = parser.parse_args()
     if set(args.parts) - set(PARTS) or args.rounds < 1:
         parser.error(f"the parts are {', '.join(PARTS)}, and --rounds must be at least 1")
@@ -242,7 +242,7 @@ def main() -> None:
     print(*tables(results), sep="\n\n")
     if args.publish:
         RESULTS.write_text(json.dumps(results) + "\n")
-        replace_generated(REPOSITORY / "docs" / "performance.md", "production.py", *tables(results))
+        replace_generated(REPOSITORY / "docs" / "measurements.md", "production.py", *tables(results))
 
 
 if __name__ == "__main__":

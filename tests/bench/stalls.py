@@ -4,7 +4,7 @@
   stalls.py                       all scenarios on Skein, at 10% and 100% of the full size; needs 8 GB of memory
   stalls.py --percent 10 clients  one scenario at one size
   stalls.py --server PEER         measures another server
-  stalls.py --publish             also saves the results in stalls.json, and updates docs/performance.md
+  stalls.py --publish             also saves the results in stalls.json, and updates docs/measurements.md
 
 A stall is CPU time of the main thread, so it leaves out waits for the disk and for other processes. The exit code is 1 if a stall
 exceeds 15 ms and has more than doubled from the smallest size, unless the event must visit each element.
@@ -53,7 +53,7 @@ def publish(columns: dict[str, Column]) -> None:
     for name, column in columns.items():
         saved.setdefault(name, {}).update(column)
     SAVED.write_text(re.sub(r"\n {3,}|\n  (?=\})", "", json.dumps(saved, indent=1)) + "\n")  # One line per event.
-    page = REPOSITORY / "docs/performance.md"
+    page = REPOSITORY / "docs/measurements.md"
     page.write_text(re.sub(r"(?s)(?<=stalls.py -->\n).*?(?=<!-- End)", f"\n{format_table(saved)}\n", page.read_text()))
 
 

@@ -87,7 +87,7 @@ def publish(results: Results, root: pathlib.Path) -> None:
                number(value)] for title, value in sorted_ratios(workloads).items() if value > BEHIND]
     (root / "docs/workloads.svg").write_text(chart(results), encoding="utf-8")
     replace_generated(
-        root / "docs/performance.md", "workloads.py",
+        root / "docs/measurements.md", "workloads.py",
         summary(workloads),
         *([markdown_table(["Where Skein is behind, in µs per operation", *names, "Ratio"], behind)] if behind else []),
         "![Skein's CPU time relative to the better peer, for each workload](workloads.svg)",

@@ -6,7 +6,7 @@
   workloads.py --baseline OLD HGETALL   also compares with another build of Skein
   workloads.py --loop 10 'ZADD of 1,0'  repeats a workload on Skein alone, and prints the pid for a profiler
   workloads.py --check                  runs each workload briefly, and prints the start of its replies
-  workloads.py --publish                takes more samples, saves them in workloads.json, and updates docs/performance.md
+  workloads.py --publish                takes more samples, saves them in workloads.json, and updates docs/measurements.md
   workloads.py --report                 only updates the page from the saved samples
 
 $SKEIN_SERVER selects the Skein binary. The default peers are the Valkey 9.1 and Redis 8.8 that scripts/get-families.sh installs
@@ -131,7 +131,7 @@ def main() -> None:
         SAVED.write_text(re.sub(r"\n {3,}|\n  (?=\})", "", text) + "\n")  # One line per workload.
     if args.publish or args.report:
         publish(json.loads(SAVED.read_text()), REPOSITORY)
-        print("Updated docs/performance.md and docs/workloads.svg")
+        print("Updated docs/measurements.md and docs/workloads.svg")
 
 
 if __name__ == "__main__":
