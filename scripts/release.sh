@@ -38,7 +38,8 @@ make_tarball() {
   mv "$stage/installed/share/skein" "$tree/conf"
   cp "$build/LIBRARIES.txt" "$tree"
   (cd "$root" && cp -rL --parents ./*.md scripts/quickstart.sh packaging/{helm,kubernetes,man} \
-    tests/{sim,fuzz}/README.md tests/bench/{workload_table,production_mixes}.py "$tree")
+    tests/bench/{workload_table,production_mixes}.py "$tree")
+  (cd "$root" && find src tests -name node_modules -prune -o -name README.md -exec cp --parents -t "$tree" {} +)
   add_system_files "$tree/system"
   cp "$root/packaging/tarball/install.sh" "$tree"
   archive "$name" "$name.tar.gz"

@@ -8,12 +8,8 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 MANUAL = sorted((ROOT / "docs").rglob("*.md"))
-PAGES = [*MANUAL, *sorted(ROOT.glob("*.md")), *sorted((ROOT / "tests").rglob("*.md"))]
-# Pages that released messages, configuration files, charts and man pages name. Users keep those files across upgrades.
-FORWARDING = {ROOT / "docs/guide/cluster-quorum.md", ROOT / "docs/guide/run-a-group.md"}
-RELEASED = FORWARDING | {ROOT / f"docs/{name}.md" for name in (
-    "guide/install", "guide/kubernetes", "guide/monitoring", "guide/run-a-cluster", "guide/security", "guide/sync-replication",
-    "reference/configuration", "reference/redis-versions")}
+BESIDE_CODE = sorted(page for folder in ("src", "tests") for page in (ROOT / folder).rglob("*.md"))
+PAGES = [*MANUAL, *sorted(ROOT.glob("*.md")), *BESIDE_CODE]
 
 
 def prose(page):
@@ -48,17 +44,22 @@ class Links(unittest.TestCase):
     def test_the_index_links_to_every_page(self):
         index = ROOT / "docs/README.md"
         self.assertIn((index, ""), links(ROOT / "README.md"))
-        self.assertEqual(FORWARDING | {index}, set(MANUAL) - {file for file, _ in links(index)})
+        self.assertEqual({index}, set(MANUAL) - {file for file, _ in links(index)})
 
-    def test_pages_that_releases_name_exist(self):
-        self.assertEqual(set(), RELEASED - set(MANUAL))
+    def test_the_guide_and_the_reference_do_not_link_to_pages_for_contributors(self):
+        for_users = [page for page in MANUAL if page.parent.name in ("guide", "reference")]
+        for_contributors = {*BESIDE_CODE, *(ROOT / "docs/internals").rglob("*.md")}
+        self.assertTrue(for_users)
+        self.assertEqual([], [f"{page.relative_to(ROOT)}: {file.relative_to(ROOT)}" for page in for_users for file, _ in links(page)
+                              if file in for_contributors])
 
     def test_pages_referenced_in_source_files_exist(self):
         sources = [path for folder in ("cmake", "conf", "include", "packaging", "scripts", "src", "tests") for path in (ROOT / folder).rglob("*")
                    if path.is_file() and "corpus" not in path.parts and path.suffix != ".pyc"]
         # Man pages escape their hyphens.
         named = {(path, name.decode(), anchor.decode()) for path in sources + PAGES
-                 for name, anchor in re.findall(rb"\b(docs/[\w/-]+\.md)(?:#([\w-]+))?", path.read_bytes().replace(b"\\-", b"-"))}
+                 for name, anchor in re.findall(rb"\b(docs/[\w/-]+\.md|(?:src|tests)/[\w/-]*README\.md)(?:#([\w-]+))?",
+                                                path.read_bytes().replace(b"\\-", b"-"))}
         self.assertTrue(named)
         self.assertEqual([], [f"{path.relative_to(ROOT)}: {name}#{anchor}" for path, name, anchor in sorted(named)
                               if not (ROOT / name).exists() or anchor and anchor not in anchors(ROOT / name)])
