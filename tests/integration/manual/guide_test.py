@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """Runs the `sh` blocks of each page of the guide and the reference as one script in a separate network namespace.
 
-packaging/system_test.py covers install.md, and production_test.py covers production.md. start.md runs here without its build step,
-which scripts/test-deep.sh covers in a fresh Debian.
+packaging/system_test.py covers install.md, and production_test.py covers production.md and the `bash` blocks that change such a deployment.
+start.md runs here without its build step, which scripts/test-deep.sh covers in a fresh Debian.
 This file also checks the reference's lists of commands and INFO fields against the server.
 """
 
@@ -171,9 +171,9 @@ class Reference(unittest.TestCase):
 
     def test_each_command_that_redis_lacks_is_documented(self):
         added = self.only_in_skein(lambda server: {name.upper().replace("|", " ") for name in texts(server.ask("COMMAND", "LIST"))})
-        pages = "".join((DOCS / "reference" / name).read_text() for name in ("commands.md", "expiring-fields.md"))
+        page = (DOCS / "reference/commands.md").read_text()
         self.assertTrue(added)
-        self.assertEqual([], [name for name in sorted(added) if not re.search(rf"\b{name}\b", pages)])
+        self.assertEqual([], [name for name in sorted(added) if not re.search(rf"\b{name}\b", page)])
 
     def test_each_info_field_that_redis_lacks_is_documented(self):
         added = self.only_in_skein(lambda server: set(server.info()), cluster_enabled="yes", appendonly="yes")

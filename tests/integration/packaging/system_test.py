@@ -162,8 +162,8 @@ class FromSource(unittest.TestCase):
         root.install_toolchain()
         root.take_sources()
         with self.assertRaisesRegex(AssertionError, "must be built with GCC on Debian 12"):
-            root.run(script_of("building", "Build the packages", "internals"), folder="/skein")
-        output = root.run(script_of("building", "Without packages", "internals"), folder="/skein")
+            root.run(script_of("testing", "Build the packages", "internals"), folder="/skein")
+        output = root.run(script_of("install", "Without packages"), folder="/skein")
         self.assertNotRegex(output, r"warning: .*\[-W")
         self.assertIn("Skein server", root.run("/usr/local/bin/skein-server --version"))
         self.assertEqual([], missing_hardening(root.path / "usr/local/bin/skein-server"))

@@ -16,6 +16,12 @@ def script_of(page, section=None, folder="guide", language="sh"):
     return "".join(re.findall(rf"^```{language}\n(.*?)^```", text, flags=re.MULTILINE | re.DOTALL))
 
 
+def steps_of(page, section):
+    """Returns the `bash` blocks of a section, one for each step. They are commands for a production host."""
+    text = (DOCS / "guide" / f"{page}.md").read_text().split(f"\n## {section}\n")[1].split("\n## ")[0]
+    return [textwrap.dedent(block) for block in re.findall(r"^ *```bash\n(.*?)^ *```", text, flags=re.MULTILINE | re.DOTALL)]
+
+
 def indented_commands(page, heading):
     """Returns the first indented code block below a heading of any level."""
     text = re.split(rf"\n#+ {re.escape(heading)}\n", (DOCS / "guide" / f"{page}.md").read_text())[1]
