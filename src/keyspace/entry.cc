@@ -33,6 +33,10 @@ bool fits_closely(std::size_t size, std::size_t capacity) {
   return capacity - size < 16 || (size < capacity && size * 5 > capacity * 4);
 }
 
+std::size_t width_of(std::int64_t value) {
+  return static_cast<std::size_t>(std::bit_width(static_cast<std::uint64_t>(value ^ (value >> 63)))) / 8 + 1;
+}
+
 // Owns the bytes of a deleted value until they are freed.
 class DeletedBytes final : public ValueObject {
  public:
@@ -115,59 +119,90 @@ void Entry::adopt_frozen_string() {
 
 std::size_t Entry::Shape::value_bytes() const {
   switch (storage) {
-    case Storage::kEmbedded: return embedded;
-    case Storage::kInteger: return sizeof(std::int64_t);
+    case Storage::kEmbedded:
+    case Storage::kInteger: return embedded;
+    case Storage::kLongEmbedded: return 1 + embedded;
     case Storage::kExternal: return sizeof(External);
     case Storage::kObject: return sizeof(ValueObject*);
   }
   return 0;
 }
 
-Entry::Shape Entry::shape() const { return {key().size(), has_expiry(), storage(), embedded_size_}; }
+void Entry::Shape::embed(std::size_t size) {
+  storage = size > UINT8_MAX ? Storage::kLongEmbedded : Storage::kEmbedded;
+  embedded = size;
+}
+
+// A value that fills its size class, such as one of 1,024 bytes, would push the entry into the next class.
+void Entry::Shape::place_bytes(std::size_t size) {
+  embed(size);
+  if (size <= UINT8_MAX) [[likely]]
+    return;
+  const Shape apart{key_size, expiry, Storage::kExternal, 0};
+  if (size > kMaxEmbedded ||
+      allocation_size(total()) > allocation_size(apart.total()) + allocation_size(size))
+    *this = apart;
+}
+
+Entry::Shape Entry::shape() const {
+  const std::size_t high = storage() == Storage::kLongEmbedded ? load<std::uint8_t>(value_area()) : 0;
+  return {key().size(), has_expiry(), storage(), high << 8 | embedded_size_};
+}
+
+Entry::Shape Entry::shape_for_bytes(std::size_t size, bool expiry) const {
+  Shape to{key().size(), expiry, Storage::kExternal, 0};
+  if (size > kMaxEmbedded) return to;
+  if (size > UINT8_MAX && storage() == Storage::kExternal &&
+      fits_closely(size, load<External>(value_area()).capacity))
+    return to;
+  to.embed(size);
+  if (size > UINT8_MAX && !fits(to)) to.place_bytes(size);
+  return to;
+}
 
 std::size_t Entry::allocated() const {
   return units_ != 0 ? std::size_t{units_} * 16 : allocation_size(shape().total());
 }
 
+// An allocation whose size is computed from the shape must stay in its size class.
+bool Entry::fits(const Shape& shape) const {
+  return units_ != 0 ? fits_closely(shape.total(), allocated())
+                     : allocation_size(shape.total()) == allocated();
+}
+
+void Entry::set_shape(const Shape& shape) {
+  flags_ = static_cast<std::uint8_t>(shape.flags() | (flags_ & (kCountsUsesFlag | kCopiedFlag)));
+  embedded_size_ = static_cast<std::uint8_t>(shape.embedded);
+  if (shape.long_key()) store(body() + (shape.expiry ? 8 : 0), static_cast<std::uint32_t>(shape.key_size));
+  if (shape.storage == Storage::kLongEmbedded) *value_area() = static_cast<char>(shape.embedded >> 8);
+}
+
 // Header and flags are set; expiry, key and value are the caller's to write.
 Entry* Entry::allocate_shape(const Shape& shape) {
-  const std::size_t total = shape.total();
-  const std::size_t room = allocation_size(total);
+  const std::size_t room = allocation_size(shape.total());
   auto* entry = static_cast<Entry*>(allocate(room));
   entry->kind_ = 0;
-  entry->flags_ = shape.flags();
-  entry->units_ = shape.long_key() ? 0 : static_cast<std::uint8_t>(room / 16);
+  entry->flags_ = 0;
+  entry->units_ = room / 16 > UINT8_MAX ? 0 : static_cast<std::uint8_t>(room / 16);
   entry->key_size_ = shape.long_key() ? 0 : static_cast<std::uint8_t>(shape.key_size);
   entry->set_access_clock({});
-  entry->embedded_size_ = static_cast<std::uint8_t>(shape.embedded);
-  if (shape.long_key()) {
-    store(entry->body() + (shape.expiry ? 8 : 0), static_cast<std::uint32_t>(shape.key_size));
-  }
+  entry->set_shape(shape);
   return entry;
 }
 
-// Changes what follows the key: in place when it fits closely,
-// else in a new allocation. The value area's content is undefined afterwards; expiry, key
-// and clock are kept (a new expiry is undefined).
+// Changes what follows the key: in place when it fits closely, else in a new allocation. The value is
+// undefined afterwards. The key and the clock are kept, and so is the expiry if the shape has one.
 Entry* Entry::reshape(Entry* entry, const Shape& to) {
-  const Shape from = entry->shape();
-  const std::size_t total = to.total();
-  const std::size_t have = entry->allocated();
-  const bool fits = !to.long_key() ? fits_closely(total, have) : allocation_size(total) == have;
-  if (!fits) {
-    Entry* fresh = allocate_shape(to);
+  if (!entry->fits(to)) {
+    Entry* const fresh =
+        allocate_keyed(to, entry->key(), to.expiry ? std::optional(entry->expiry()) : std::nullopt);
     fresh->resemble(*entry);
-    if (from.expiry && to.expiry) store(fresh->body(), load<std::int64_t>(entry->body()));
-    std::memcpy(reinterpret_cast<char*>(fresh) + to.key_offset(), entry->key().data(), from.key_size);
-    release(entry, have);
+    release(entry, entry->allocated());
     return fresh;
   }
-  if (from.expiry != to.expiry) {
-    std::memmove(reinterpret_cast<char*>(entry) + to.key_offset(), entry->key().data(), from.key_size);
-    if (to.long_key()) store(entry->body() + (to.expiry ? 8 : 0), static_cast<std::uint32_t>(to.key_size));
-  }
-  entry->flags_ = static_cast<std::uint8_t>(to.flags() | (entry->flags_ & (kCountsUsesFlag | kCopiedFlag)));
-  entry->embedded_size_ = static_cast<std::uint8_t>(to.embedded);
+  if (entry->has_expiry() != to.expiry)
+    std::memmove(reinterpret_cast<char*>(entry) + to.key_offset(), entry->key().data(), to.key_size);
+  entry->set_shape(to);
   return entry;
 }
 
@@ -190,11 +225,19 @@ Entry* Entry::allocate_keyed(const Shape& shape, std::string_view key, std::opti
 }
 
 Entry* Entry::create_integer(std::string_view key, std::int64_t value, std::optional<UnixMillis> expiry) {
-  const Shape shape{key.size(), expiry.has_value(), Storage::kInteger, 0};
+  const Shape shape{key.size(), expiry.has_value(), Storage::kInteger, width_of(value)};
   Entry* entry = allocate_keyed(shape, key, expiry);
   entry->set_kind(Encoding::kInt);
-  store(reinterpret_cast<char*>(entry) + shape.key_offset() + key.size(), value);
+  entry->store_integer(value);
   return entry;
+}
+
+// Writes the word that integer() reads, and keeps its bytes before the integer.
+void Entry::store_integer(std::int64_t value) {
+  char* const word = value_area() + embedded_size_ - 8;
+  const int shift = 64 - 8 * embedded_size_;
+  const std::uint64_t before = load<std::uint64_t>(word) & ((std::uint64_t{1} << shift) - 1);
+  store(word, before | static_cast<std::uint64_t>(value) << shift);
 }
 
 Entry* Entry::create_object(std::string_view key, Encoding encoding, std::unique_ptr<ValueObject> object,
@@ -217,12 +260,6 @@ Entry::External Entry::external_of(std::string_view bytes, OwnedBytes&& own) {
   return external;
 }
 
-// A long key's allocation is computed from its shape, which embedded bytes would let drift.
-void Entry::Shape::place_bytes(std::size_t size) {
-  storage = size > kMaxEmbedded || long_key() ? Storage::kExternal : Storage::kEmbedded;
-  embedded = storage == Storage::kEmbedded ? size : 0;
-}
-
 Entry* Entry::create(std::string_view key, Encoding encoding, std::string_view bytes,
                      std::optional<UnixMillis> expiry, OwnedBytes&& own) {
   Shape shape{key.size(), expiry.has_value(), Storage::kEmbedded, 0};
@@ -230,8 +267,8 @@ Entry* Entry::create(std::string_view key, Encoding encoding, std::string_view b
   Entry* entry = allocate_keyed(shape, key, expiry);
   entry->set_kind(encoding);
   char* area = reinterpret_cast<char*>(entry) + shape.key_offset() + key.size();
-  if (shape.storage == Storage::kEmbedded) {
-    put(area, bytes);
+  if (shape.storage != Storage::kExternal) {
+    put(area + (shape.storage == Storage::kLongEmbedded ? 1 : 0), bytes);
   } else {
     store(area, external_of(bytes, std::move(own)));
   }
@@ -277,52 +314,39 @@ Entry* Entry::copy_as(const Entry& from, std::string_view key) {
   return copy;
 }
 
-Entry* Entry::with_key(Entry* entry, std::string_view key) {
-  Shape to = entry->shape();
-  to.key_size = key.size();
-  // Beside a long key no value is embedded.
-  const bool moves_out = to.storage == Storage::kEmbedded && to.long_key();
-  if (moves_out) {
-    to.storage = Storage::kExternal;
-    to.embedded = 0;
-  }
-  Entry* fresh = allocate_shape(to);
+Entry* Entry::move_value(Entry* entry, const Shape& shape, std::string_view key,
+                         std::optional<UnixMillis> expiry) {
+  Entry* const fresh = allocate_keyed(shape, key, expiry);
   fresh->resemble(*entry);
-  if (to.expiry) store(fresh->body(), load<std::int64_t>(entry->body()));
-  put(reinterpret_cast<char*>(fresh) + to.key_offset(), key);
-  if (moves_out) {
-    const std::size_t size = entry->embedded_size_;
-    const std::size_t room = allocation_size(size);
-    const External external{static_cast<char*>(allocate(room)), size, {room}};
-    std::memcpy(external.data, entry->value_area(), size);
-    store(fresh->value_area(), external);
-  } else {
-    std::memcpy(fresh->value_area(), entry->value_area(), to.value_bytes());
-    if (entry->has_frozen_string()) fresh->adopt_frozen_string();
-  }
+  std::memcpy(fresh->value_area(), entry->value_area(), shape.value_bytes());
+  if (entry->has_frozen_string()) fresh->adopt_frozen_string();
   release(entry, entry->allocated());
   return fresh;
 }
 
+Entry* Entry::with_key(Entry* entry, std::string_view key) {
+  Shape to = entry->shape();
+  to.key_size = key.size();
+  return move_value(entry, to, key, to.expiry ? std::optional(entry->expiry()) : std::nullopt);
+}
+
 Entry* Entry::assign(Entry* entry, Encoding encoding, std::string_view bytes, bool keep_expiry,
                      OwnedBytes&& own) {
-  Shape to = entry->shape();
-  const bool was_external = to.storage == Storage::kExternal;
+  const bool was_external = entry->storage() == Storage::kExternal;
   External external{};
   if (was_external) {
     if (entry->has_frozen_string()) [[unlikely]]
       entry->give_up_frozen_value();
     external = load<External>(entry->value_area());
-  } else if (to.storage == Storage::kObject) [[unlikely]] {
+  } else if (entry->storage() == Storage::kObject) [[unlikely]] {
     entry->free_value();
   }
-  to.expiry = to.expiry && keep_expiry;
-  to.place_bytes(bytes.size());
+  const Shape to = entry->shape_for_bytes(bytes.size(), entry->has_expiry() && keep_expiry);
   entry = reshape(entry, to);
   char* area = entry->value_area();
-  if (to.storage == Storage::kEmbedded) {
+  if (to.storage != Storage::kExternal) {
     if (was_external) release(external.data, external.capacity);
-    put(area, bytes);
+    put(area + (to.storage == Storage::kLongEmbedded ? 1 : 0), bytes);
   } else {
     if (was_external && !own && fits_closely(bytes.size(), external.capacity)) {
       external.size = bytes.size();
@@ -337,50 +361,37 @@ Entry* Entry::assign(Entry* entry, Encoding encoding, std::string_view bytes, bo
   return entry;
 }
 
-// What holds one word, which replaces whatever there was.
-template <typename Word>
-Entry* Entry::assign_word(Entry* entry, Storage storage, Word word, bool keep_expiry) {
-  // Mostly it fits as it is: a counter that counts on has no need of the whole shape.
-  const bool expires = entry->has_expiry() && keep_expiry;
-  if (entry->storage() != storage || entry->has_expiry() != expires) {
-    Shape to = entry->shape();
-    entry->free_value();
-    to.storage = storage;
-    to.embedded = 0;
-    to.expiry = expires;
-    entry = reshape(entry, to);
-  } else if (storage == Storage::kObject) {
-    entry->free_value();
-  }
-  store(entry->value_area(), word);
-  return entry;
+Entry* Entry::reshape_for_word(Entry* entry, Storage storage, std::size_t width, bool keep_expiry) {
+  entry->free_value();
+  return reshape(entry, {entry->key().size(), entry->has_expiry() && keep_expiry, storage, width});
 }
 
 Entry* Entry::assign_integer(Entry* entry, std::int64_t value, bool keep_expiry) {
-  entry = assign_word(entry, Storage::kInteger, value, keep_expiry);
+  // A counter keeps its width unless it needs more, so most changes leave the shape alone.
+  const std::size_t width = width_of(value);
+  if (!entry->is_integer() || width > entry->embedded_size_ || (entry->has_expiry() && !keep_expiry))
+    entry = reshape_for_word(entry, Storage::kInteger, width, keep_expiry);
+  entry->store_integer(value);
   entry->set_kind(Encoding::kInt);
   return entry;
 }
 
 Entry* Entry::assign_object(Entry* entry, Encoding encoding, std::unique_ptr<ValueObject> object,
                             bool keep_expiry) {
-  entry = assign_word(entry, Storage::kObject, object.release(), keep_expiry);
+  entry = reshape_for_word(entry, Storage::kObject, 0, keep_expiry);
+  store(entry->value_area(), object.release());
   entry->set_kind(encoding);
   return entry;
 }
 
 Entry* Entry::set_expiry(Entry* entry, std::optional<UnixMillis> expiry) {
-  Shape to = entry->shape();
-  if (to.expiry != expiry.has_value()) {
-    // Reshaping leaves the value area undefined, so it travels apart from it.
-    std::array<char, kMaxEmbedded> value;
-    const std::size_t size = to.value_bytes();
-    std::memcpy(value.data(), entry->value_area(), size);
+  if (entry->has_expiry() != expiry.has_value()) {
+    Shape to = entry->shape();
     to.expiry = expiry.has_value();
-    const bool is_frozen_string = entry->has_frozen_string();
-    entry = reshape(entry, to);
-    std::memcpy(entry->value_area(), value.data(), size);
-    if (is_frozen_string) entry->adopt_frozen_string();
+    if (!entry->fits(to)) return move_value(entry, to, entry->key(), expiry);
+    const std::size_t moved = to.total() - sizeof(Entry) - (expiry ? 8 : 0);
+    std::memmove(entry->body() + (expiry ? 8 : 0), entry->body() + (expiry ? 0 : 8), moved);
+    entry->flags_ ^= kExpiryFlag;
   }
   if (expiry) store(entry->body(), expiry->value);
   return entry;
@@ -403,8 +414,7 @@ Entry* Entry::resize(Entry* entry, Encoding encoding, std::size_t size, Room roo
     return room == Room::kAhead && !before.empty() ? room_for(size) : allocation_size(size);
   };
   const Storage from = entry->storage();
-  Shape to = entry->shape();
-  to.place_bytes(size);
+  const Shape to = entry->shape_for_bytes(size, entry->has_expiry());
   if (entry->has_frozen_string()) [[unlikely]] {
     entry->grow_frozen_string(size);
   } else if (from == Storage::kExternal && to.storage == from) {
@@ -413,8 +423,8 @@ Entry* Entry::resize(Entry* entry, Encoding encoding, std::size_t size, Room roo
     if (size > external.capacity || is_loose) external = resized(external, size, wanted_room());
     external.size = size;
     store(entry->value_area(), external);
-  } else if (to.storage == from && fits_closely(to.total(), entry->allocated())) {
-    entry->embedded_size_ = static_cast<std::uint8_t>(size);
+  } else if (to.storage == from && entry->fits(to)) {
+    entry->set_shape(to);
   } else {
     Entry* const fresh =
         allocate_keyed(to, entry->key(), to.expiry ? std::optional(entry->expiry()) : std::nullopt);
@@ -446,6 +456,8 @@ Entry* Entry::defragment(Entry* entry, Relocator& relocator) {
 std::string_view Entry::bytes(Scratch& scratch) const {
   switch (storage()) {
     case Storage::kEmbedded: return {value_area(), embedded_size_};
+    case Storage::kLongEmbedded:
+      return {value_area() + 1, std::size_t{load<std::uint8_t>(value_area())} << 8 | embedded_size_};
     case Storage::kInteger: return {scratch.data(), write_int64(scratch.data(), integer())};
     case Storage::kObject: return {};
     case Storage::kExternal: break;
@@ -462,7 +474,8 @@ std::size_t Entry::size() const {
 char* Entry::mutable_bytes(std::size_t offset, std::size_t size) {
   if (has_frozen_string()) [[unlikely]]
     frozen_string().before_write(0, offset, size);
-  return storage() == Storage::kExternal ? load<External>(value_area()).data : value_area();
+  if (storage() == Storage::kExternal) return load<External>(value_area()).data;
+  return value_area() + (storage() == Storage::kLongEmbedded ? 1 : 0);
 }
 
 std::size_t Entry::memory() const {

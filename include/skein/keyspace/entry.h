@@ -1,25 +1,28 @@
-// One key with its value: a single allocation of at most 16 bytes of header, the key's
-// bytes and, when it is small, the value's.
+// One key with its value: a single allocation with a header of at most 20 bytes, the key, and the value if
+// that is small.
 //
 // Owns its memory layout and nothing else: who may change an entry, and what must be told
 // when it does, is database.h's business.
 //
 //   offset 0  u8  encoding, which includes the type
-//          1  u8  flags: expiry present, long key, where the value is, how the clock counts, copied number,
-//                   frozen string
-//          2  u8  allocation size in units of 16 bytes; 0 with a long key (then computed)
+//          1  u8  flags: expiry present, long key, how the clock counts, copied number, frozen string, and
+//                   where the value is
+//          2  u8  allocation size in units of 16 bytes; 0 if that does not fit (then computed)
 //          3  u8  key size; 0 with a long key
 //          4  u24 access clock: LRU seconds, or LFU minutes and counter
-//          7  u8  size of an embedded value
+//          7  u8  width of an integer, or the low byte of an embedded value's size
 //          8  i64 expiry in Unix milliseconds, if present
 //          .  u32 key size, if the key is longer than 255 bytes
-//          .  key bytes, then the value: embedded bytes, an i64, a pointer to bytes with their sizes, or
-//             one to an object
+//          .  key bytes
+//          .  u8  high byte of an embedded value's size, if that is above 255
+//          .  the value: embedded bytes, an integer of 1 to 8 bytes, a pointer to bytes with their sizes, or
+//             a pointer to an object
 //
 // A key and a value of 16 bytes each take 48 bytes, with or without an expiry.
 #pragma once
 
 #include <array>
+#include <bit>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -35,8 +38,9 @@ namespace skein {
 
 class Entry {
  public:
-  // The longest bytes kept inside the entry, and the longest key with a one-byte size.
-  static constexpr std::size_t kMaxEmbedded = 255;
+  // The longest value that may be kept inside the entry. A value above 255 bytes is embedded only if that
+  // takes no more memory than a separate allocation.
+  static constexpr std::size_t kMaxEmbedded = 3584;
 
   // Returning this many bytes to the kernel takes several milliseconds.
   static constexpr std::size_t kHugeValue = 64UL * 1024 * 1024;
@@ -106,7 +110,11 @@ class Entry {
   [[nodiscard]] bool is_integer() const { return storage() == Storage::kInteger; }
   // A number made by COPY, which redis would not share with other keys: OBJECT REFCOUNT tells.
   [[nodiscard]] bool is_copied_integer() const { return (flags_ & kCopiedFlag) != 0; }
-  [[nodiscard]] std::int64_t integer() const { return load<std::int64_t>(value_area()); }
+  [[nodiscard]] std::int64_t integer() const {
+    // The eight bytes that end with the integer always lie inside the entry, because the header has eight.
+    static_assert(std::endian::native == std::endian::little);
+    return load<std::int64_t>(value_area() + embedded_size_ - 8) >> (64 - 8 * embedded_size_);
+  }
   // The value's bytes; none of an object. An integer is written into `scratch`; the view lives as long as
   // the shorter of entry and scratch.
   [[nodiscard]] std::string_view bytes(Scratch& scratch) const;
@@ -171,13 +179,13 @@ class Entry {
   [[nodiscard]] std::size_t memory() const;
 
  private:
-  enum class Storage : std::uint8_t { kEmbedded, kInteger, kExternal, kObject };
+  enum class Storage : std::uint8_t { kEmbedded, kLongEmbedded, kInteger, kExternal, kObject };
   static constexpr std::uint8_t kExpiryFlag = 1;
   static constexpr std::uint8_t kLongKeyFlag = 2;
-  static constexpr int kStorageShift = 2;
-  static constexpr std::uint8_t kCountsUsesFlag = 16;
-  static constexpr std::uint8_t kCopiedFlag = 32;
-  static constexpr std::uint8_t kFrozenFlag = 64;
+  static constexpr std::uint8_t kCountsUsesFlag = 4;
+  static constexpr std::uint8_t kCopiedFlag = 8;
+  static constexpr std::uint8_t kFrozenFlag = 16;
+  static constexpr int kStorageShift = 5;
   static constexpr std::size_t kLine = 64;
 
   class FrozenString;
@@ -195,10 +203,12 @@ class Entry {
     std::size_t key_size;
     bool expiry;
     Storage storage;
-    std::size_t embedded;
+    std::size_t embedded;  // The size of embedded bytes, or the width of an integer.
     [[nodiscard]] bool long_key() const { return key_size > 255; }
     [[nodiscard]] std::size_t key_offset() const { return 8U + (expiry ? 8 : 0) + (long_key() ? 4 : 0); }
     [[nodiscard]] std::size_t value_bytes() const;
+    void embed(std::size_t size);
+    // Chooses where a value of `size` bytes takes the least memory.
     void place_bytes(std::size_t size);
     [[nodiscard]] std::size_t total() const { return key_offset() + key_size + value_bytes(); }
     [[nodiscard]] std::uint8_t flags() const {
@@ -224,12 +234,15 @@ class Entry {
   // The same with expiry and key written; the value is the caller's to write.
   static Entry* allocate_keyed(const Shape& shape, std::string_view key, std::optional<UnixMillis> expiry);
   static Entry* reshape(Entry* entry, const Shape& shape);
-  template <typename Word>
-  static Entry* assign_word(Entry* entry, Storage storage, Word word, bool keep_expiry);
+  // Frees the value, and makes room for an integer of `width` bytes or for an object's pointer.
+  static Entry* reshape_for_word(Entry* entry, Storage storage, std::size_t width, bool keep_expiry);
+  // Moves the value and the clock to a new entry, and frees this one.
+  static Entry* move_value(Entry* entry, const Shape& shape, std::string_view key,
+                           std::optional<UnixMillis> expiry);
 
   [[nodiscard]] const char* body() const { return reinterpret_cast<const char*>(this) + 8; }
   [[nodiscard]] char* body() { return reinterpret_cast<char*>(this) + 8; }
-  [[nodiscard]] Storage storage() const { return static_cast<Storage>((flags_ >> kStorageShift) & 3); }
+  [[nodiscard]] Storage storage() const { return static_cast<Storage>(flags_ >> kStorageShift); }
   [[nodiscard]] ValueObject* stored_object() const {
     return storage() == Storage::kObject ? load<ValueObject*>(value_area()) : nullptr;
   }
@@ -240,6 +253,12 @@ class Entry {
   [[nodiscard]] std::unique_ptr<ValueObject> detach_value();
   void grow_frozen_string(std::size_t size);
   [[nodiscard]] Shape shape() const;
+  // Returns the shape for a value of `size` bytes. The value stays where it is as long as it fits closely.
+  [[nodiscard]] Shape shape_for_bytes(std::size_t size, bool expiry) const;
+  [[nodiscard]] bool fits(const Shape& shape) const;
+  // Writes the flags and sizes of a shape that fits. The key must already be at its offset.
+  void set_shape(const Shape& shape);
+  void store_integer(std::int64_t value);
   [[nodiscard]] std::size_t allocated() const;
   [[nodiscard]] const char* value_area() const {
     const std::string_view k = key();
