@@ -2,7 +2,6 @@
 #pragma once
 
 #include <algorithm>
-#include <deque>
 #include <map>
 #include <optional>
 #include <utility>
@@ -23,10 +22,11 @@ class Stream::Frozen final : public FrozenValue {
     --left_;
     if (!saved_.empty() && saved_.begin()->first == last_read_)
       count_freed(saved_.extract(saved_.begin()).mapped().memory());
+    const auto nodes = nodes_.items();
     const auto live =
-        std::ranges::partition_point(nodes_, [&](const Node& node) { return node.first <= last_read_; });
-    const bool has_live = live != nodes_.end() && is_original(*live);
-    if (!saved_.empty() && (!has_live || saved_.begin()->first <= live->first)) {
+        std::ranges::partition_point(nodes, [&](const Node& node) { return node.first <= last_read_; });
+    const bool has_live = live != nodes.end() && is_original(*live);
+    if (!saved_.empty() && (!has_live || saved_.begin()->first <= (*live).first)) {
       read(saved_.begin()->second, visit);
     } else if (has_live) {
       read(*live, visit);
@@ -50,7 +50,7 @@ class Stream::Frozen final : public FrozenValue {
     visit({.bytes = node.bytes(), .first_id = node.first});
   }
 
-  const std::deque<Node>& nodes_;
+  const Ring<Node>& nodes_;
   std::size_t left_;
   std::optional<StreamId> last_read_;  // An empty optional is less than any ID.
   std::optional<StreamId> first_new_;

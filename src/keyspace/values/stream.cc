@@ -257,9 +257,9 @@ std::size_t Stream::lag_of(const StreamGroup& group) const {
 
 std::size_t Stream::node_of(StreamId id) const {
   if (!nodes_.empty() && id >= nodes_.back().first) return nodes_.size() - 1;
-  const auto after = std::upper_bound(nodes_.begin(), nodes_.end(), id,
-                                      [](StreamId wanted, const Node& node) { return wanted < node.first; });
-  return after == nodes_.begin() ? 0 : static_cast<std::size_t>(after - nodes_.begin()) - 1;
+  const auto nodes = nodes_.items();
+  const auto after = std::ranges::upper_bound(nodes, id, std::less<>(), &Node::first);
+  return after == nodes.begin() ? 0 : static_cast<std::size_t>(after - nodes.begin()) - 1;
 }
 
 void Stream::append(StreamId id, std::span<const std::string_view> pairs, const Limits& limits) {
@@ -303,7 +303,8 @@ void Stream::append(StreamId id, std::span<const std::string_view> pairs, const 
   const std::size_t step = same ? 2 : 1;
   std::size_t added = numbers.size();
   for (std::size_t i = step - 1; i < pairs.size(); i += step) added += packed::element_size(pairs[i]);
-  reserve_in_node(bytes, added, limits.bytes);
+  // Most streams with one node stay small, so that node gets no spare capacity.
+  reserve_in_node(bytes, added, nodes_.size() > 1 ? limits.bytes : 0);
   extend_node(bytes, elements + 1, [&] {
     bytes.append(numbers, 0, leading);
     for (std::size_t i = step - 1; i < pairs.size(); i += step) packed::append_element(bytes, pairs[i]);
@@ -329,7 +330,7 @@ void Stream::drop(std::size_t node) {
   size_ -= live_of(Listpack(nodes_[node].bytes()));
   if (auto* const reader = static_cast<Frozen*>(frozen()); reader != nullptr && reader->needs(nodes_[node]))
     reader->save(std::move(nodes_[node]));
-  nodes_.erase(nodes_.begin() + static_cast<std::ptrdiff_t>(node));
+  nodes_.erase(node, 1);
   if (node != 0) return;
   if (nodes_.empty()) erased_rank_ = 0;
   first_position_ = 0;
@@ -478,8 +479,10 @@ const char* Stream::add_node(StreamId first, std::string_view bytes) {
 
 std::unique_ptr<ValueObject> Stream::copy() const {
   auto other = std::make_unique<Stream>();
-  other->nodes_ = nodes_;
-  for (const Node& node : other->nodes_) other->node_memory_ += node.memory();
+  for (const Node& node : nodes_.items()) {
+    other->nodes_.push_back(node);
+    other->node_memory_ += other->nodes_.back().memory();
+  }
   other->erased_rank_ = erased_rank_;
   other->size_ = size_;
   other->last_id_ = last_id_;
@@ -492,7 +495,7 @@ std::unique_ptr<ValueObject> Stream::copy() const {
 }
 
 std::size_t Stream::memory() const {
-  std::size_t bytes = allocation_size(sizeof(Stream)) + nodes_.size() * sizeof(Node) + node_memory_;
+  std::size_t bytes = allocation_size(sizeof(Stream)) + nodes_.memory() + node_memory_;
   for (const auto& [name, group] : groups_) bytes += allocation_size(sizeof(group)) + group.memory();
   return bytes;
 }

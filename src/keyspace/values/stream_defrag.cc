@@ -1,13 +1,11 @@
 // Defragments a stream: first its nodes, and then each group's PEL followed by the group's consumers.
 #include <skein/keyspace/values/stream.h>
 
-#include <iterator>
-
 namespace skein {
 
 namespace {
 
-// Moving a stream's deque or a consumer takes time for each of its nodes or pending entries. With more than
+// Moving a stream's ring or a consumer takes time for each of its nodes or pending entries. With more than
 // this many it stays in place, because it is then a small share of the stream's memory.
 constexpr std::size_t kMaxItemsToRelink = 128;
 
@@ -28,12 +26,7 @@ ValueObject* Stream::relocate(Relocator& relocator) {
 
 bool Stream::defragment_step(DefragCursor& cursor, Relocator& relocator) {
   if (cursor.part == DefragCursor::Part::kEntries) {
-    if (cursor.position == 0 && nodes_.size() <= kMaxItemsToRelink) {
-      // A deque does not reveal its allocations, so it always moves.
-      const UncachedAllocations uncached;
-      std::deque<Node>(std::make_move_iterator(nodes_.begin()), std::make_move_iterator(nodes_.end()))
-          .swap(nodes_);
-    }
+    if (cursor.position == 0 && nodes_.size() <= kMaxItemsToRelink) nodes_.defragment(relocator);
     if (cursor.position < nodes_.size()) {
       const NodeEdit edit(*this, nodes_[cursor.position]);
       nodes_[cursor.position++].defragment(relocator);

@@ -25,7 +25,7 @@ std::size_t StreamNode::memory() const {
   return own != nullptr ? allocation_size(own->capacity() + 1) : std::get<SharedRange>(bytes_).size;
 }
 
-void StreamNode::pack_last_nodes(std::deque<StreamNode>& nodes, std::size_t& memory) {
+void StreamNode::pack_last_nodes(Ring<StreamNode>& nodes, std::size_t& memory) {
   if (nodes.size() < kLongStream) return;
   std::size_t size = 0;
   std::size_t count = 0;
@@ -42,12 +42,13 @@ void StreamNode::pack_last_nodes(std::deque<StreamNode>& nodes, std::size_t& mem
   }
   const auto block = std::make_shared_for_overwrite<char[]>(size);
   std::uint32_t at = 0;
-  for (auto node = nodes.end() - static_cast<std::ptrdiff_t>(count); node != nodes.end(); ++node) {
-    const std::string_view bytes = node->bytes();
+  for (std::size_t i = nodes.size() - count; i < nodes.size(); ++i) {
+    StreamNode& node = nodes[i];
+    const std::string_view bytes = node.bytes();
     bytes.copy(block.get() + at, bytes.size());
-    memory -= node->memory() - bytes.size();
-    node->bytes_ = SharedRange{block, at, static_cast<std::uint32_t>(bytes.size())};
-    at += std::get<SharedRange>(node->bytes_).size;
+    memory -= node.memory() - bytes.size();
+    node.bytes_ = SharedRange{block, at, static_cast<std::uint32_t>(bytes.size())};
+    at += std::get<SharedRange>(node.bytes_).size;
   }
 }
 

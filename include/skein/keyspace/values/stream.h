@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <optional>
 #include <span>
@@ -145,7 +144,7 @@ class Stream final : public ValueObject {
   // Calls `take(first_id, listpack)` for each node in order, for serialization.
   template <typename Take>
   void each_node(Take&& take) const {
-    for (const Node& node : nodes_) take(node.first, node.bytes());
+    for (const Node& node : nodes_.items()) take(node.first, node.bytes());
   }
   // Calls `take` for the entries of a node that each_node() or a ValuePart has given.
   template <typename Take>
@@ -238,7 +237,7 @@ class Stream final : public ValueObject {
   // removed.
   std::size_t trim_first_node(const Trim& trim);
 
-  std::deque<Node> nodes_;  // Every node has at least one entry that is not deleted.
+  Ring<Node> nodes_;  // Every node has at least one entry that is not deleted.
   std::size_t node_memory_ = 0;
   std::uint64_t erased_rank_ =
       0;  // The highest rank of a later node than the first that erase() has changed.

@@ -7,7 +7,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -15,6 +14,7 @@
 #include <variant>
 
 #include <skein/base/relocator.h>
+#include <skein/keyspace/values/ring.h>
 #include <skein/keyspace/values/stream_id.h>
 
 namespace skein {
@@ -46,7 +46,7 @@ class StreamNode {
   // Packs the last nodes of a long stream into one shared block, if they closely fill an allocator size
   // class. The nodes should be full, so that they are unlikely to change. Updates `memory`, the sum of all
   // nodes' memory().
-  static void pack_last_nodes(std::deque<StreamNode>& nodes, std::size_t& memory);
+  static void pack_last_nodes(Ring<StreamNode>& nodes, std::size_t& memory);
 
  private:
   struct SharedRange {
