@@ -4,6 +4,7 @@
 
 namespace skein {
 void enable_heap_prefaulting() {}
+void request_huge_pages() {}
 }  // namespace skein
 
 #else
@@ -37,6 +38,7 @@ constexpr std::size_t kFullyUsedBytes = 32UL * 1024;
 std::atomic<std::uintptr_t> region_end{0};
 std::atomic<std::uintptr_t> prefaulted_end{0};
 std::atomic<bool> can_prefault{true};
+std::atomic<bool> wants_huge_pages{false};
 
 extent_hooks_t* original = nullptr;
 extent_hooks_t hooks;
@@ -45,6 +47,7 @@ void* alloc_extent(extent_hooks_t* /*own*/, void* at, std::size_t size, std::siz
                    bool* commit, unsigned arena) {
   void* const region = original->alloc(original, at, size, alignment, zero, commit, arena);
   if (region != nullptr) {
+    if (wants_huge_pages) ::madvise(region, size, MADV_HUGEPAGE);
     const auto begin = reinterpret_cast<std::uintptr_t>(region);
     region_end = 0;
     prefaulted_end = begin;
@@ -90,6 +93,8 @@ void enable_heap_prefaulting() {
   extent_hooks_t* own = &hooks;
   mallctl(name.c_str(), nullptr, nullptr, static_cast<void*>(&own), sizeof own);
 }
+
+void request_huge_pages() { wants_huge_pages = true; }
 
 }  // namespace skein
 

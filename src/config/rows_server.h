@@ -179,7 +179,7 @@ inline constexpr std::array kProcessRows{
     boolean<&S::use_exit_on_panic>("use-exit-on-panic", "no")
         .trait(kHidden)
         .acts(SettingAction::kCrashReports),
-    /// Turns off transparent huge pages for the process.
+    /// Turns off transparent huge pages for the process. `no` requests them for the dataset.
     boolean<&S::disable_thp>("disable-thp", "yes").at_start(),
     /// Applies `oom-score-adj-values`, either as absolute values or relative to the value at startup (`yes`,
     /// `relative`).

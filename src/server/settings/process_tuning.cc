@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <skein/base/memory.h>
+#include <skein/base/memory_growth.h>
 #include <skein/base/quiet_thread.h>
 #include <skein/base/system_filter.h>
 #include <skein/config/config.h>
@@ -27,7 +28,7 @@ void ProcessTuning::start() {
     if (auto thread = start_quiet_thread([&] { tried = set_affinity(list); })) thread->join();
     warn_on_error(tried);
   }
-  if (settings.disable_thp) warn_on_error(refuse_huge_pages());
+  settings.disable_thp ? warn_on_error(refuse_huge_pages()) : request_huge_pages();
   warn_on_error(set_affinity(settings.server_cpulist));
   for (JobThread* const thread : {&parts_.jobs, &parts_.freeing}) {
     if (thread->start()) thread->submit([list = settings.bio_cpulist] { (void)set_affinity(list); });
