@@ -14,13 +14,12 @@ bool HashBuilder::fits_listpack(std::string_view field, std::string_view value) 
 
 bool HashBuilder::put(std::string_view key, std::string_view field, std::string_view value,
                       std::optional<UnixMillis> expiry) {
-  if (entry_ == nullptr && fits_listpack(field, value) &&
-      field_hashes_.insert(hash_key(field, rules_.hash_seed)).second) {
-    if (expiry) {
-      times_.push_back({packed::kListpackHeader + elements_.size(),
-                        std::clamp(*expiry, UnixMillis{1}, kLatestFieldExpiry)});
-    }
-    packed::append_element(elements_, field);
+  const std::size_t offset = packed::kListpackHeader + elements_.size();
+  const std::uint64_t field_hash = hash_key(field, rules_.hash_seed);
+  if (entry_ == nullptr && fits_listpack(field, value) && !field_hashes_.contains(field_hash) &&
+      names_.append(elements_, key, field)) {
+    field_hashes_.insert(field_hash);
+    if (expiry) times_.push_back({offset, std::clamp(*expiry, UnixMillis{1}, kLatestFieldExpiry)});
     packed::append_element(elements_, value);
     return true;
   }
@@ -33,11 +32,9 @@ bool HashBuilder::put(std::string_view key, std::string_view field, std::string_
 OwnedEntry HashBuilder::finish(std::string_view key) {
   if (entry_ != nullptr || field_hashes_.empty()) return std::move(entry_);
   std::string bytes = packed::make_listpack(elements_, 2 * field_hashes_.size());
-  const std::size_t listpack = bytes.size();
-  bytes.resize(listpack + packed::FieldTimes::bytes_for(times_.size()));
-  packed::FieldTimes::write(bytes.data(), listpack, times_);
+  packed::FieldTimes::append(bytes, times_);
   const Encoding encoding = times_.empty() ? Encoding::kPackedHash : Encoding::kExpiringPackedHash;
-  return OwnedEntry(Entry::create(key, encoding, bytes, std::nullopt));
+  return OwnedEntry(Entry::create(key, with_coded_names(encoding, names_.is_coded()), bytes, std::nullopt));
 }
 
 }  // namespace skein

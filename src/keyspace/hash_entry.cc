@@ -40,15 +40,60 @@ bool fits_wide_hash(const ValueRules& rules, std::size_t fields, std::size_t byt
 
 }  // namespace
 
+bool NameCoder::append(std::string& elements, std::string_view key, std::string_view name) {
+  if (SearchValue(name).is_number()) {
+    if (is_coded_) return false;
+    has_numeric_name_ = true;
+  }
+  const int id = has_numeric_name_ ? packed::kNoFieldName : packed::use_field_name(name, key);
+  if (id != packed::kNoFieldName && !is_coded_) {
+    has_numeric_name_ = stored_ && packed::has_numeric_name(*stored_);
+    is_coded_ = !has_numeric_name_;
+  }
+  if (id != packed::kNoFieldName && is_coded_) {
+    packed::append_element(elements, std::int64_t{id});
+  } else {
+    packed::append_element(elements, name);
+  }
+  return true;
+}
+
 std::size_t HashEditor::locate(const Listpack& list, std::string_view field) const {
-  const SearchValue wanted(field);
-  std::size_t at = list.find(last_field_, wanted, 2);
-  if (at == list.end()) {
+  std::size_t at = HashView::locate(list, is_coded(), last_field_, field);
+  if (at == list.end() && last_field_ != list.begin()) {
     const Listpack skipped(list.bytes().substr(0, last_field_ + 1));
-    at = skipped.find(skipped.begin(), wanted, 2);
+    at = HashView::locate(skipped, is_coded(), skipped.begin(), field);
     if (at == skipped.end()) return list.end();
   }
-  return last_field_ = at;
+  return at == list.end() ? at : last_field_ = at;
+}
+
+// The limit counts the bytes of the plain listpack, so that the dictionary does not change any reply.
+bool HashEditor::fits_wide(std::size_t fields, std::ptrdiff_t growth) const {
+  const auto fits = [&](std::size_t bytes) {
+    return fits_wide_hash(rules_, fields,
+                          static_cast<std::size_t>(static_cast<std::ptrdiff_t>(bytes) + growth));
+  };
+  if (entry_ == nullptr) return fits(packed::kEmptyListpack);
+  const Listpack list = this->list();
+  if (!is_coded()) return fits(list.bytes().size());
+  return fits(list.bytes().size() + list.count() / 2 * packed::kLongestFieldName) ||
+         fits(packed::decoded_size(list));
+}
+
+void HashEditor::decode_names() {
+  std::string elements;
+  std::vector<packed::FieldTime> times;
+  HashView(*entry_).each_with_expiry(
+      [&](std::string_view field, std::string_view value, std::optional<UnixMillis> expiry) {
+        if (expiry) times.push_back({packed::kListpackHeader + elements.size(), *expiry});
+        packed::append_element(elements, field);
+        packed::append_element(elements, value);
+      });
+  std::string bytes = packed::make_listpack(elements, list().count());
+  packed::FieldTimes::append(bytes, times);
+  entry_ = Entry::assign(entry_, with_coded_names(entry_->encoding(), false), bytes, true);
+  last_field_ = packed::kListpackHeader;
 }
 
 std::optional<std::string_view> HashEditor::find(std::string_view field, HashView::Scratch& scratch) const {
@@ -87,7 +132,8 @@ void HashEditor::set_time(std::size_t offset, std::optional<UnixMillis> expiry) 
   if (!expiry && !had_time) return;
   const std::size_t timed = times.size() - (had_time ? 1 : 0) + (expiry ? 1 : 0);
   const std::size_t size = bytes.size() - times.bytes() + packed::FieldTimes::bytes_for(timed);
-  const Encoding encoding = timed == 0 ? Encoding::kPackedHash : Encoding::kExpiringPackedHash;
+  const Encoding encoding =
+      with_coded_names(timed == 0 ? Encoding::kPackedHash : Encoding::kExpiringPackedHash, is_coded());
   if (size > bytes.size()) entry_ = Entry::resize(entry_, encoding, size, Entry::Room::kTight);
   packed::FieldTimes::replace(entry_->mutable_bytes(), bytes.size(), index, had_time,
                               expiry ? std::optional(packed::FieldTime{offset, *expiry}) : std::nullopt);
@@ -106,7 +152,7 @@ void HashEditor::splice_list(const packed::Splice& change) {
 bool HashEditor::set_expiry(std::string_view field, std::optional<UnixMillis> expiry) {
   if (entry_ == nullptr) return false;
   if (expiry) expiry = std::clamp(*expiry, UnixMillis{1}, kLatestFieldExpiry);
-  if (expiry && entry_->encoding() == Encoding::kWideHash) unpack();
+  if (expiry && is_wide()) unpack();
   if (table() != nullptr) {
     const auto found = table()->find(field);
     if (found && found->expiry() != expiry) table()->put(field, found->value, expiry);
@@ -131,19 +177,23 @@ bool HashEditor::put(std::string_view field, std::string_view value, std::option
     const bool is_new = at == list.end();
     const std::size_t from = is_new ? at : list.next(at);
     const std::size_t removed = is_new ? 0 : list.next(from) - from;
-    const bool is_wide =
-        entry_->encoding() == Encoding::kWideHash || std::max(field.size(), value.size()) > rules_.hash_value;
-    const auto fits_wide = [&] {
+    const bool needs_wide = is_wide() || std::max(field.size(), value.size()) > rules_.hash_value;
+    const auto may_be_wide = [&] {
       const std::size_t fields = std::max(list.count() / 2 + (is_new ? 1 : 0), incoming_);
-      const std::size_t bytes = list.bytes().size() - removed + (is_new ? field.size() : 0) + value.size();
-      return !expiry && !entry_->has_expiring_fields() && fits_wide_hash(rules_, fields, bytes);
+      const auto growth = static_cast<std::ptrdiff_t>((is_new ? field.size() : 0) + value.size() - removed);
+      return !expiry && !entry_->has_expiring_fields() && fits_wide(fields, growth);
     };
-    if (is_wide ? fits_wide() : !is_new || list.count() / 2 < rules_.hash_entries) {
+    if (needs_wide ? may_be_wide() : !is_new || list.count() / 2 < rules_.hash_entries) {
       packed_.clear();
-      if (is_new) packed::append_element(packed_, field);
+      NameCoder names(list, is_coded());
+      if (is_new && !names.append(packed_, key_, field)) {
+        decode_names();
+        return put(field, value, expiry);
+      }
       packed::append_element(packed_, value);
       splice_list({.at = from, .removed = removed, .inserted = packed_, .elements = is_new ? 2 : 0});
-      if (is_wide) entry_->relabel(Encoding::kWideHash);
+      entry_->relabel(
+          with_coded_names(needs_wide ? Encoding::kWideHash : entry_->encoding(), names.is_coded()));
       set_time(at, expiry);
       return is_new;
     }
@@ -158,36 +208,40 @@ std::size_t HashEditor::put_new(std::span<const std::string_view> pairs) {
   // After this many new fields, it pays to add the stored fields to the filter instead of searching them.
   constexpr std::size_t kSearches = 4;
   if (entry_ != nullptr && (table() != nullptr || entry_->has_expiring_fields())) return 0;
-  bool is_wide = entry_ != nullptr && entry_->encoding() == Encoding::kWideHash;
+  bool is_wide = entry_ != nullptr && this->is_wide();
   const std::string none = packed::empty_listpack();
   const Listpack list(entry_ != nullptr ? packed_bytes(*entry_) : none);
   const std::size_t batch =
       std::min(pairs.size() / 2, rules_.hash_entries - std::min(rules_.hash_entries, list.count() / 2));
   packed_.clear();
+  NameCoder names(list, entry_ != nullptr && is_coded());
   FieldFilter filter;
   std::size_t count = 0;
+  std::size_t saved = 0;  // The number of bytes by which coding has shortened `packed_`.
   for (; count < batch; ++count) {
     if (count == kSearches && entry_ != nullptr)
       HashView(*entry_).each([&](std::string_view name, std::string_view) { filter.add(name); });
     const std::string_view field = pairs[2 * count];
     const std::string_view value = pairs[2 * count + 1];
-    const std::size_t bytes = list.bytes().size() + packed_.size() + field.size() + value.size();
+    const std::size_t growth = packed_.size() + saved + field.size() + value.size();
     const bool needs_wide = is_wide || std::max(field.size(), value.size()) > rules_.hash_value;
-    if (needs_wide ? !fits_wide_hash(rules_, (list.count() + pairs.size()) / 2, bytes)
-                   : bytes >= packed::kMaxListpackBytes / 2)
+    if (needs_wide ? !fits_wide((list.count() + pairs.size()) / 2, static_cast<std::ptrdiff_t>(growth))
+                   : list.bytes().size() + growth >= packed::kMaxListpackBytes / 2)
       break;
     if (filter.add(field) || count < kSearches) {
       bool is_new = list.empty() || locate(list, field) == list.end();
       for (std::size_t i = 0; i < count && is_new; ++i) is_new = pairs[2 * i] != field;
       if (!is_new) break;
     }
-    packed::append_element(packed_, field);
+    const std::size_t before = packed_.size();
+    if (!names.append(packed_, key_, field)) break;
+    if (names.is_coded()) saved += field.size() + 2 - std::min(packed_.size() - before, field.size() + 2);
     packed::append_element(packed_, value);
     is_wide = needs_wide;
   }
   if (count == 0) return 0;
   entry_ = insert_elements(key_, entry_, Encoding::kPackedHash, list.end(), packed_, 2 * count);
-  if (is_wide) entry_->relabel(Encoding::kWideHash);
+  entry_->relabel(with_coded_names(is_wide ? Encoding::kWideHash : Encoding::kPackedHash, names.is_coded()));
   return count;
 }
 
@@ -237,20 +291,27 @@ bool HashEditor::erase(std::string_view field) {
 
 Entry* create_hash(std::string_view key, std::string_view listpack, std::optional<UnixMillis> expiry,
                    const ValueRules& rules) {
-  Entry* entry = Entry::create(key, Encoding::kPackedHash, listpack, expiry);
-  bool fits = true;
-  const HashView hash(*entry);
-  hash.each([&](std::string_view field, std::string_view value) {
-    fits = fits && std::max(field.size(), value.size()) <= rules.hash_value;
-  });
-  if (fits && hash.size() <= rules.hash_entries) return entry;
-  if (fits_wide_hash(rules, hash.size(), listpack.size())) {
-    entry->relabel(Encoding::kWideHash);
-    return entry;
+  const Listpack list(listpack);
+  const std::size_t fields = list.count() / 2;
+  packed::Element::Scratch scratch;
+  bool fits = fields <= rules.hash_entries;
+  for (std::size_t at = list.begin(); fits && at != list.end(); at = list.next(at)) {
+    const packed::Element element = list.at(at);
+    fits = (element.is_number && rules.hash_value >= scratch.size()) ||
+           element.bytes(scratch).size() <= rules.hash_value;
+  }
+  if (fits || fits_wide_hash(rules, fields, listpack.size())) {
+    std::string storage;
+    const std::string_view coded = packed::code_names(list, key, storage);
+    const Encoding encoding =
+        with_coded_names(fits ? Encoding::kPackedHash : Encoding::kWideHash, !coded.empty());
+    return Entry::create(key, encoding, coded.empty() ? listpack : coded, expiry);
   }
   auto table = std::make_unique<FieldTable>(rules.hash_seed);
-  hash.each([&](std::string_view field, std::string_view value) { table->put(field, value); });
-  return Entry::assign_object(entry, Encoding::kHashTable, std::move(table), true);
+  packed::Element::Scratch values;
+  for (std::size_t at = list.begin(); at != list.end(); at = list.next(list.next(at)))
+    table->put(list.at(at).bytes(scratch), list.at(list.next(at)).bytes(values));
+  return Entry::create_object(key, Encoding::kHashTable, std::move(table), expiry);
 }
 
 void digest_hash(const Entry& entry, ValueDigest& digest) {

@@ -23,7 +23,7 @@ std::optional<std::string_view> HashView::find(std::string_view field, Scratch& 
     const auto found = table_->find(field);
     return found && shows(*found) ? std::optional(found->value) : std::nullopt;
   }
-  return value_at(list_.find(list_.begin(), packed::SearchValue(field), 2), scratch);
+  return value_at(locate(list_, is_coded_, list_.begin(), field), scratch);
 }
 
 void HashView::find_all(std::span<const std::string_view> fields,
@@ -32,7 +32,7 @@ void HashView::find_all(std::span<const std::string_view> fields,
       12;  // Building an index costs about as much as this many searches.
   Scratch scratch;
   if (table_ == nullptr && fields.size() > kSearchesPerIndex && stored() > 2 * kSearchesPerIndex) {
-    const packed::ListpackIndex index(list_, 2);
+    const packed::ListpackIndex index(list_, 2, is_coded_);
     for (const std::string_view field : fields) visit(value_at(index.find(field), scratch));
     return;
   }
@@ -43,7 +43,7 @@ void HashView::find_all(std::span<const std::string_view> fields,
 
 std::optional<UnixMillis> HashView::expiry_of(std::string_view field) const {
   if (!has_expiries()) return std::nullopt;
-  if (table_ == nullptr) return times_.find(list_.find(list_.begin(), packed::SearchValue(field), 2));
+  if (table_ == nullptr) return times_.find(locate(list_, is_coded_, list_.begin(), field));
   const auto found = table_->find(field);
   return found ? found->expiry() : std::nullopt;
 }
@@ -77,7 +77,8 @@ std::vector<std::string> HashView::hidden(std::size_t limit) const {
   Scratch scratch;
   for (std::size_t i = 0; i < times_.size() && names.size() < limit; ++i) {
     const packed::FieldTime time = times_.at(i);
-    if (time.expiry < expired_before_) names.emplace_back(list_.at(time.offset).bytes(scratch));
+    if (time.expiry < expired_before_)
+      names.emplace_back(packed::name_at(list_, time.offset, is_coded_, scratch));
   }
   return names;
 }

@@ -52,6 +52,8 @@ static_assert(kBuiltinModules.size() <= kModuleTypeBit);
 // An encoding is the first byte of an entry: the type in bits 0 to 3, a number within that type in bits 4 to
 // 6, and a flag for a value whose fields expire.
 inline constexpr unsigned kExpiringFieldsBit = 0x80;
+// A hash with this bit in its number is a listpack whose names are coded (see packed/field_names.h).
+inline constexpr unsigned kCodedNamesBit = 0x40;
 [[nodiscard]] constexpr std::uint8_t encoding_byte(ValueType type, unsigned number) {
   return static_cast<std::uint8_t>(static_cast<unsigned>(type) | number << 4);
 }
@@ -74,7 +76,19 @@ enum class Encoding : std::uint8_t {
   kStream = encoding_byte(ValueType::kStream, 0),
   kExpiringPackedHash = kPackedHash | kExpiringFieldsBit,
   kExpiringHashTable = kHashTable | kExpiringFieldsBit,
+  kCodedPackedHash = kPackedHash | kCodedNamesBit,
+  kCodedWideHash = kWideHash | kCodedNamesBit,
+  kCodedExpiringPackedHash = kExpiringPackedHash | kCodedNamesBit,
 };
+
+// These two require an encoding of a core type.
+[[nodiscard]] constexpr bool has_coded_names(Encoding encoding) {
+  return (static_cast<unsigned>(encoding) & kCodedNamesBit) != 0;
+}
+[[nodiscard]] constexpr Encoding with_coded_names(Encoding encoding, bool are_coded) {
+  return static_cast<Encoding>((static_cast<unsigned>(encoding) & ~kCodedNamesBit) |
+                               (are_coded ? kCodedNamesBit : 0));
+}
 
 // A built-in module declares its encodings in its own folder with this function. `number` is below 8.
 [[nodiscard]] constexpr Encoding encoding_in(ValueType type, unsigned number) {
@@ -130,6 +144,9 @@ inline constexpr std::array kEncodings{
     EncodingRow{Encoding::kStream, "stream", digest_stream},
     EncodingRow{Encoding::kExpiringPackedHash, "listpackex", digest_hash},
     EncodingRow{Encoding::kExpiringHashTable, "hashtable", digest_hash},
+    EncodingRow{Encoding::kCodedPackedHash, "listpack", digest_hash},
+    EncodingRow{Encoding::kCodedWideHash, "hashtable", digest_hash},
+    EncodingRow{Encoding::kCodedExpiringPackedHash, "listpackex", digest_hash},
 };
 
 inline constexpr auto kEncodingIndexes = [] {
@@ -142,6 +159,12 @@ inline constexpr auto kEncodingIndexes = [] {
 // Requires an encoding of a core type.
 [[nodiscard]] constexpr const EncodingRow& row_of(Encoding encoding) {
   return kEncodings[kEncodingIndexes[static_cast<std::size_t>(encoding)]];
+}
+
+// Returns whether clients and files see the value as one listpack.
+[[nodiscard]] constexpr bool is_listpack(Encoding encoding) {
+  return encoding == Encoding::kPackedHash || encoding == Encoding::kCodedPackedHash ||
+         encoding == Encoding::kPackedZset;
 }
 
 // As OBJECT ENCODING answers.

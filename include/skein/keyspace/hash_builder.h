@@ -28,6 +28,7 @@ class HashBuilder {
   [[nodiscard]] bool fits_listpack(std::string_view field, std::string_view value) const;
 
   const ValueRules& rules_;
+  NameCoder names_;
   std::string elements_;
   std::vector<packed::FieldTime> times_;
   std::unordered_set<std::uint64_t> field_hashes_;

@@ -1,5 +1,5 @@
-// Reads and edits hash values. A small hash is a listpack of alternating fields and values, and a large one
-// is a FieldTable.
+// Reads and edits hash values. A small hash is a listpack of alternating fields and values, whose names may
+// be coded (see packed/field_names.h). A large one is a FieldTable.
 //
 // The editor changes only the Entry. The caller stores it in the database and sends notifications (see
 // Database::alter).
@@ -15,6 +15,7 @@
 #include <vector>
 
 #include <skein/keyspace/entry.h>
+#include <skein/keyspace/packed/field_names.h>
 #include <skein/keyspace/packed/field_times.h>
 #include <skein/keyspace/packed_entry.h>
 #include <skein/keyspace/value_rules.h>
@@ -34,7 +35,9 @@ class HashView {
 
   // Fields that expire before `expired_before` are hidden: the view treats them as missing.
   [[gnu::always_inline]] explicit HashView(const Entry& entry, UnixMillis expired_before = {})
-      : table_(static_cast<const FieldTable*>(entry.object())), list_(packed_bytes(entry)) {
+      : table_(static_cast<const FieldTable*>(entry.object())),
+        list_(packed_bytes(entry)),
+        is_coded_(has_coded_names(entry.encoding())) {
     if (entry.has_expiring_fields()) [[unlikely]]
       load_expiries(expired_before);
   }
@@ -124,6 +127,11 @@ class HashView {
     if (at == list_.end() || !shows(at)) return std::nullopt;
     return list_.at(list_.next(at)).bytes(scratch);
   }
+  // Returns the offset of a field in the listpack, or its end().
+  [[nodiscard]] static std::size_t locate(const packed::Listpack& list, bool is_coded, std::size_t from,
+                                          std::string_view field) {
+    return is_coded ? packed::find_coded(list, from, field) : list.find(from, packed::SearchValue(field), 2);
+  }
   [[nodiscard]] FieldTable::Field pick_in_table(Random& random) const;
   [[nodiscard]] std::size_t pick_in_list(Random& random) const;
   template <typename Visit>
@@ -131,12 +139,13 @@ class HashView {
     Scratch names;
     Scratch values;
     const std::size_t value = list_.next(at);
-    visit(list_.at(at).bytes(names), list_.at(value).bytes(values));
+    visit(packed::name_at(list_, at, is_coded_, names), list_.at(value).bytes(values));
     return list_.next(value);
   }
 
   const FieldTable* table_;  // Null if the hash is a listpack.
   packed::Listpack list_;
+  bool is_coded_;
   packed::FieldTimes times_;
   UnixMillis earliest_ = kNever;
   UnixMillis expired_before_;
@@ -144,6 +153,24 @@ class HashView {
   mutable std::size_t hidden_count_ = 0;
   // Caches the unexpired fields if random sampling keeps hitting expired ones.
   mutable std::vector<FieldTable::Field> shown_;
+};
+
+// Encodes the names of the fields that are being added to a listpack.
+class NameCoder {
+ public:
+  NameCoder() = default;
+  // `stored` is the hash's listpack so far, which must not change while this object is in use.
+  NameCoder(const packed::Listpack& stored, bool is_coded) : stored_(stored), is_coded_(is_coded) {}
+
+  // Returns whether the listpack is coded once it has the appended names.
+  [[nodiscard]] bool is_coded() const { return is_coded_; }
+  // Returns false and appends nothing if the name is numeric and the listpack is coded.
+  [[nodiscard]] bool append(std::string& elements, std::string_view key, std::string_view name);
+
+ private:
+  std::optional<packed::Listpack> stored_;
+  bool is_coded_ = false;
+  bool has_numeric_name_ = false;  // It is also false if `stored_` has not been searched yet.
 };
 
 // Modifies a hash. If `entry` is null, the first insertion creates it. The editor does not hide expired
@@ -188,6 +215,14 @@ class HashEditor {
   }
   // Returns the field's offset in the hash's listpack, or its end().
   [[nodiscard]] std::size_t locate(const packed::Listpack& list, std::string_view field) const;
+  [[nodiscard]] bool is_coded() const { return has_coded_names(entry_->encoding()); }
+  [[nodiscard]] bool is_wide() const {
+    return with_coded_names(entry_->encoding(), false) == Encoding::kWideHash;
+  }
+  // Returns whether the hash stays a listpack with this many fields and `growth` more bytes, although it has
+  // a long element.
+  [[nodiscard]] bool fits_wide(std::size_t fields, std::ptrdiff_t growth) const;
+  void decode_names();
   void unpack();
   // Updates the entry's encoding, which records whether any field of the table has a TTL.
   void relabel_table();
@@ -212,5 +247,11 @@ class HashEditor {
 // the limits in `rules`.
 [[nodiscard]] Entry* create_hash(std::string_view key, std::string_view listpack,
                                  std::optional<UnixMillis> expiry, const ValueRules& rules);
+
+// Returns the listpack of an entry for which is_listpack() holds, as Redis has it. It may be in `storage`.
+[[nodiscard]] inline std::string_view plain_listpack(const Entry& entry, std::string& storage) {
+  const packed::Listpack list(packed_bytes(entry));
+  return has_coded_names(entry.encoding()) ? packed::decode_names(list, storage) : list.bytes();
+}
 
 }  // namespace skein

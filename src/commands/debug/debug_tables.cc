@@ -25,11 +25,6 @@ constexpr std::size_t kBucketCapacity = Bucket::kSlots;
 
 bool is_in_table(const Entry& entry) { return name_of(entry.encoding()) == "hashtable"; }
 
-bool is_listpack(const Entry& entry) {
-  const Encoding encoding = entry.encoding();
-  return encoding == Encoding::kPackedHash || encoding == Encoding::kPackedZset;
-}
-
 }  // namespace
 
 void debug_htstats(Call& call) {
@@ -58,8 +53,9 @@ void debug_htstats_key(Call& call) {
 void debug_listpack(Call& call) {
   const Entry* entry = call.db().peek(call.key(2));
   if (entry == nullptr) return call.reply.error(errors::kNoSuchKey);
-  if (!is_listpack(*entry)) return call.reply.error("ERR Not a listpack encoded object.");
-  const packed::Listpack list(packed_bytes(*entry));
+  if (!is_listpack(entry->encoding())) return call.reply.error("ERR Not a listpack encoded object.");
+  std::string storage;
+  const packed::Listpack list(plain_listpack(*entry, storage));
   std::string line = fmt::format("Listpack of {} bytes:", list.bytes().size());
   packed::Element::Scratch scratch;
   for (std::size_t at = list.begin(); at != list.end(); at = list.next(at))

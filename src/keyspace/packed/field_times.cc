@@ -53,11 +53,11 @@ void FieldTimes::after_splice(char* bytes, std::size_t size, std::size_t listpac
           static_cast<std::uint32_t>(change.size_after(times.at(i).offset)));
 }
 
-void FieldTimes::write(char* bytes, std::size_t listpack, std::span<const FieldTime> times) {
-  const auto size = static_cast<std::uint32_t>(listpack);
-  std::memcpy(bytes, &size, sizeof size);
+void FieldTimes::append(std::string& listpack, std::span<const FieldTime> times) {
   if (times.empty()) return;
-  char* to = bytes + listpack;
+  const std::size_t size = listpack.size();
+  listpack.resize(size + bytes_for(times.size()));
+  char* to = listpack.data() + size;
   std::int64_t earliest = INT64_MAX;
   for (const FieldTime& time : times) {
     const auto offset = static_cast<std::uint32_t>(time.offset);

@@ -133,6 +133,9 @@ constexpr std::array kWritten{
     WrittenRow{Encoding::kStream, kStreamByte, write_stream},
     WrittenRow{Encoding::kExpiringPackedHash, kHashByte, write_hash},
     WrittenRow{Encoding::kExpiringHashTable, kHashByte, write_hash},
+    WrittenRow{Encoding::kCodedPackedHash, kPackedHashByte, write_coded_hash},
+    WrittenRow{Encoding::kCodedWideHash, kHashByte, write_hash},
+    WrittenRow{Encoding::kCodedExpiringPackedHash, kHashByte, write_hash},
 };
 static_assert([] {
   for (std::size_t i = 0; i < kWritten.size(); ++i) {

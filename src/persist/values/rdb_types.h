@@ -56,6 +56,7 @@ void write_string(Encoder& encoder, const Entry& entry);
                                                Made& into);
 [[nodiscard]] const char* make_hash_of_zipmap(const ValueTarget& target, const PartValue& zipmap, Made& into);
 void write_hash(Encoder& encoder, const Entry& entry);
+void write_coded_hash(Encoder& encoder, const Entry& entry);
 
 // value_set.cc
 [[nodiscard]] std::unique_ptr<ValueBuilder> make_set_builder();

@@ -57,8 +57,7 @@ constexpr VersionedWriter kStreamOf62{kStreamByteBefore7, write_stream_before_7}
 constexpr VersionedWriter kStreamOf72{kStreamByteSince72, write_stream_since_72};
 
 bool is_ambiguous_listpack(const Entry& entry) {
-  return (entry.encoding() == Encoding::kPackedHash || entry.encoding() == Encoding::kPackedZset) &&
-         packed::has_ambiguous_backlen(packed_bytes(entry));
+  return is_listpack(entry.encoding()) && packed::has_ambiguous_backlen(packed_bytes(entry));
 }
 
 // Returns the writer that this value needs in the given version, or null if the default RDB 10 format

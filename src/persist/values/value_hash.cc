@@ -81,6 +81,11 @@ const char* make_hash_of_zipmap(const ValueTarget& target, const PartValue& zipm
   return problem != nullptr ? problem : make_hash(target, {.bytes = list}, into);
 }
 
+void write_coded_hash(Encoder& encoder, const Entry& entry) {
+  std::string storage;
+  encoder.string(plain_listpack(entry, storage));
+}
+
 void write_hash(Encoder& encoder, const Entry& entry) {
   write_elements(encoder, entry, HashView(entry).size(), [&encoder](const ValuePart& field) {
     encoder.string(field.name);

@@ -38,9 +38,12 @@ ENCODINGS = {
 
 
 def declared_encodings():
-    """Returns the encodings of the core types, and the type names of the built-in modules."""
+    """Returns the encodings of the core types, and the type names of the built-in modules.
+
+    No command shows whether a hash's names are coded, so those encodings are left out. The few names of `members` soon enter the dictionary.
+    """
     modules = re.findall(r'\.type_name = "(.*?)"', (REPOSITORY / "include/skein/base/builtin_modules.h").read_text())
-    return set(modules + re.findall(r"EncodingRow\{Encoding::(\w+)", (REPOSITORY / "include/skein/keyspace/encoding.h").read_text()))
+    return set(modules + re.findall(r"EncodingRow\{Encoding::(?!kCoded)(\w+)", (REPOSITORY / "include/skein/keyspace/encoding.h").read_text()))
 
 
 def ttl(random):

@@ -64,9 +64,16 @@ std::vector<OwnedEntry> samples() {
     for (Entry* entry : {hash.entry(), numbers.entry(), texts.entry(), zset.entry(), list.entry()})
       all.emplace_back(entry);
   }
-  HashEditor wide("key", nullptr, kRules);
-  wide.put("name", std::string(100, 'x'));
-  all.emplace_back(wide.entry());
+  // The name "common" enters the dictionary, and a numeric name prevents coding.
+  for (unsigned i = 0; i < 2 * packed::kKeysPerFieldName; ++i)
+    (void)packed::use_field_name("common", std::to_string(i));
+  for (const std::string_view name : {"common", "7"}) {
+    for (const std::size_t size : {1, 100}) {
+      HashEditor hash("key", nullptr, kRules);
+      hash.put(name, std::string(size, 'x'));
+      all.emplace_back(hash.entry());
+    }
+  }
   return all;
 }
 
@@ -79,7 +86,7 @@ TEST(RdbCollections, ComeBackInEveryEncoding) {
       const auto again = restore_value(payload, "other", kNow, kRules);
       ASSERT_TRUE(again) << again.error().message();
       EXPECT_EQ(text_of(**again), text_of(*entry));
-      EXPECT_EQ((*again)->encoding(), entry->encoding());
+      EXPECT_EQ(with_coded_names((*again)->encoding(), false), with_coded_names(entry->encoding(), false));
       EXPECT_EQ((*again)->key(), "other");
       EXPECT_EQ((*again)->expiry(), kNow);
       // Into a node that keeps no more than one element packed.
@@ -89,7 +96,7 @@ TEST(RdbCollections, ComeBackInEveryEncoding) {
       EXPECT_EQ(text_of(**elsewhere), text_of(*entry));
     }
   }
-  EXPECT_EQ(seen.size(), kEncodings.size() - 6) << "all but strings, streams and hashes whose fields expire";
+  EXPECT_EQ(seen.size(), kEncodings.size() - 7) << "all but strings, streams and hashes whose fields expire";
 }
 
 TEST(RdbCollections, AZeroHasASignInALargeSortedSetAlone) {

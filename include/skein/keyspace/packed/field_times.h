@@ -9,6 +9,7 @@
 #include <cstring>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 
 #include <skein/base/time.h>
@@ -49,9 +50,8 @@ class FieldTimes {
   [[nodiscard]] static std::size_t bytes_for(std::size_t count) {
     return count == 0 ? 0 : count * kRecordBytes + sizeof(UnixMillis);
   }
-  // Writes `times` after the listpack at `bytes`. `listpack` is the listpack's size in bytes, and is also
-  // written to its header. The caller must have allocated space for the times.
-  static void write(char* bytes, std::size_t listpack, std::span<const FieldTime> times);
+  // Appends `times` to a listpack.
+  static void append(std::string& listpack, std::span<const FieldTime> times);
   // Removes the time at `index` if `removes` is set, and inserts `time` there if it is given. `size` covers
   // the listpack and its existing times. The buffer must be large enough for both the old and the new size.
   static void replace(char* bytes, std::size_t size, std::size_t index, bool removes,

@@ -36,6 +36,7 @@ struct Element {
 class SearchValue {
  public:
   explicit SearchValue(std::string_view text);
+  [[nodiscard]] bool is_number() const { return number_.has_value(); }
   [[nodiscard]] bool is(const Element& element) const {
     if (element.is_number) return number_ && *number_ == element.number;
     // Names often share a prefix, so the last byte rules out most of them without a call to memcmp.
@@ -56,6 +57,8 @@ void append_element(std::string& to, std::string_view text);
 void append_element(std::string& to, std::int64_t number);
 // Encodes an element at `to`, which must have space for element_size(text) bytes.
 void write_element(char* to, std::string_view text);
+// Returns the end of the element.
+char* write_element(char* to, std::int64_t number);
 
 namespace detail {
 // The slow paths of read_element, size_at and size_before. These paths handle every element encoding.

@@ -14,8 +14,8 @@ namespace skein::packed {
 class ListpackIndex {
  public:
   // Indexes every `step`th element, so a step of 2 skips the values of a hash. The listpack must not change
-  // while the index is in use.
-  ListpackIndex(const Listpack& list, std::size_t step);
+  // while the index is in use. field_names.h describes coded listpacks.
+  ListpackIndex(const Listpack& list, std::size_t step, bool is_coded = false);
 
   // Returns the element's offset, or the listpack's end() if it is not found.
   [[nodiscard]] std::size_t find(std::string_view text) const;
@@ -27,6 +27,7 @@ class ListpackIndex {
   };
 
   Listpack list_;
+  bool is_coded_;
   std::vector<Slot> slots_;  // The size is a power of two, and at least half of the slots are free.
 };
 
