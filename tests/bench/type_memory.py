@@ -6,6 +6,7 @@ smallest peer, and Skein's used_memory per key. It exits with 1 if a ratio excee
 
   type_memory.py --peer valkey-server --peer redis-server       all shapes of the table
   type_memory.py --peer valkey-server list tracked              the shapes whose names contain one of these words
+  type_memory.py --peer valkey-server --applications            the sixteen shapes of application_shapes.py
   type_memory.py --peer valkey-server --sweep set,hash --counts 129,513 --sizes 16,20
 """
 
@@ -18,6 +19,7 @@ import subprocess
 import sys
 from typing import Callable, NamedTuple
 
+import application_shapes
 from bench_servers import CLIENT_CORE, start
 
 from testbed import request_bytes
@@ -143,7 +145,7 @@ ROWS = [
     Row("string, 15 to 64 kB after churn", Shape("string", 1500, 1, 20_000), overwrite_randomly, goal=1.03),
     Row("string, 4,000 B then 2,100 B", Shape("string", 10_000, 1, 4000), each_key(["SET", b"x" * 2100]), goal=1.25),
     Row("string, 200 B then 110 B", Shape("string", 100_000, 1, 200), each_key(["SET", b"x" * 110]), goal=1.25),
-    # Members of large sets pay for the allocator's 16-byte steps, and short streams for their deque.
+    # Members of large sets pay for the allocator's 16-byte steps.
     *(sized(kind, elements, size, goal=1.25 if kind == "set" else 1.15) for kind in ("list", "hash", "set", "zset")
       for elements, size in ((3, 16), (100, 40), (3, 100), (1000, 10), (1000, 20), (1000, 36), (1000, 300))),
     *(sized(kind, 10, 20_000, goal=1.03) for kind in ("list", "hash", "set", "zset")),
@@ -174,28 +176,41 @@ def memory_of(server):
     return 1024 * int(re.search(r"Anonymous:\s+(\d+)", pathlib.Path(f"/proc/{server.pid}/smaps_rollup").read_text())[1]), used
 
 
-def measure(binary, row, data):
+def measure(binary, data, keys, is_tracked=False):
     server = start("peer" if binary else "skein", binary=binary, slowlog_log_slower_than=-1)
     try:
         with server.connect() as client:
-            if row.then is track:
+            if is_tracked:
                 client.ask("CLIENT", "TRACKING", "ON")  # Skein discards the table when the last such client leaves.
             empty = memory_of(server)
             send(server, data)
-            return [(after - before) / row.shape.collections for after, before in zip(memory_of(server), empty)]
+            return [(after - before) / keys for after, before in zip(memory_of(server), empty)]
     finally:
         server.stop()
+
+
+def print_row(name, goal, figures):
+    """`figures` has the resident memory and used_memory of Skein, and then of each peer."""
+    (resident, used), *others = figures
+    ratio = resident / min(other[0] for other in others)
+    print(f"{name:40}", *(f"{each[0]:13,.0f}" for each in figures), f"{ratio:6.2f} {used:13,.0f}", f"MISSED {goal}" if ratio > goal else "", flush=True)
+    return ratio, goal
 
 
 def report(row, peers):
     random.seed(7)
     data = b"".join([*requests(row.shape, row.batch, b"key"), *row.then(row.shape)])
-    resident, used = measure(None, row, data)
-    others = [measure(peer, row, data)[0] for peer in peers]
-    ratio = resident / min(others)
-    print(f"{row.name:40}", *(f"{figure:13,.0f}" for figure in (resident, *others)), f"{ratio:6.2f} {used:13,.0f}",
-          f"MISSED {row.goal}" if ratio > row.goal else "", flush=True)
-    return ratio
+    return print_row(row.name, row.goal, [measure(binary, data, row.shape.collections, row.then is track) for binary in (None, *peers)])
+
+
+def report_application(name, peers, scale, seed):
+    """Averages three sizes across a doubling, because the peers' tables grow in steps."""
+    count, shape = application_shapes.SHAPES[name]
+    counts = [max(1, round(count * scale * 2 ** (third / 3))) for third in range(3)]
+    data = application_shapes.Data(seed)
+    items = [b"".join(request_bytes(*words) for words in shape(data, number)) for number in range(counts[-1])]
+    runs = [[measure(binary, b"".join(items[:each]), each) for each in counts] for binary in (None, *peers)]
+    return print_row(name, 1.05, [[statistics.mean(column) for column in zip(*run)] for run in runs])
 
 
 def integers(words):
@@ -207,6 +222,8 @@ def main():
     parser.add_argument("words", nargs="*", default=[""], help="run only the shapes whose names contain one of these")
     parser.add_argument("--peer", action="append", required=True, help="the program of another server")
     parser.add_argument("--scale", type=float, default=1, help="multiplies the number of keys")
+    parser.add_argument("--applications", action="store_true", help="replaces the table with the shapes that applications store")
+    parser.add_argument("--seed", type=int, default=0, help="with --applications, a seed above 0 changes the lengths and field names")
     parser.add_argument("--sweep", help="replaces the table with all counts and sizes of these kinds: " + ",".join(ADD))
     parser.add_argument("--counts", type=integers, default=[1, 10, 100, 513, 10_000], help="the elements of a collection")
     parser.add_argument("--sizes", type=integers, default=[8, 40, 100, 300], help="the bytes of an element")
@@ -215,12 +232,16 @@ def main():
     rows = [sized(kind, count, size) for kind in args.sweep.split(",") for count in args.counts for size in args.sizes] if args.sweep else ROWS
     rows = [row._replace(shape=row.shape._replace(collections=max(1, round(row.shape.collections * args.scale))))
             for row in rows if any(word in row.name for word in args.words)]
-    if not rows:
+    names = [name for name in application_shapes.SHAPES if any(word in name for word in args.words)]
+    if not (names if args.applications else rows):
         parser.error("no shape has such a name")
     print(f"{'Resident bytes per key':40}", *(f"{pathlib.Path(name).name:>13}" for name in ("skein", *args.peer)), " ratio   used_memory")
-    ratios = [report(row, args.peer) for row in rows]
-    print(f"Geometric mean of {len(rows)} ratios: {statistics.geometric_mean(ratios):.2f}")
-    sys.exit(any(ratio > row.goal for ratio, row in zip(ratios, rows)))
+    if args.applications:
+        results = [report_application(name, args.peer, args.scale, args.seed) for name in names]
+    else:
+        results = [report(row, args.peer) for row in rows]
+    print(f"Geometric mean of {len(results)} ratios: {statistics.geometric_mean(ratio for ratio, _ in results):.3f}")
+    sys.exit(any(ratio > goal for ratio, goal in results))
 
 
 if __name__ == "__main__":
