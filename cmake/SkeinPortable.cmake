@@ -8,7 +8,7 @@ endif()
 cmake_host_system_information(RESULT SKEIN_DISTRIBUTION QUERY DISTRIB_VERSION_CODENAME)
 if(NOT SKEIN_DISTRIBUTION STREQUAL "bookworm" OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   message(FATAL_ERROR "The packages and the tarball must be built with GCC on Debian 12, for example in a container. "
-                      "They then also run on newer systems. See docs/internals/building.md.")
+                      "They then also run on newer systems. See docs/guide/install.md#the-toolchain.")
 endif()
 enable_language(C)
 add_link_options(-static-libstdc++ -static-libgcc)

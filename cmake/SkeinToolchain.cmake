@@ -5,7 +5,7 @@ set(SKEIN_CLANG_VERSION 22)
 
 function(skein_refuse_toolchain found)
   message(FATAL_ERROR "Building Skein needs GCC ${SKEIN_GCC_VERSION} and CMake ${SKEIN_CMAKE_VERSION} or later, but this is ${found}. "
-                      "docs/internals/building.md says how to get them. "
+                      "docs/guide/install.md#the-toolchain says how to get them. "
                       "The release tarball needs no compiler: see docs/guide/install.md.")
 endfunction()
 

@@ -110,7 +110,7 @@ require_toolchain() {
   [ ${#unusable[@]} != 0 ] || return 0
   echo "These tools are missing or too old, so nothing was installed:"
   for tool in "${unusable[@]}"; do print_requirement "$tool"; done
-  echo "Put them on the PATH, or name the compiler in CXX. docs/internals/building.md explains how to get them."
+  echo "Put them on the PATH, or name the compiler in CXX. docs/guide/install.md#the-toolchain explains how to get them."
   echo "To run Skein without building it, use the release tarball (see docs/guide/install.md)."
   exit 1
 } >&2
@@ -227,5 +227,5 @@ if command -v apt-get >/dev/null && command -v dpkg-query >/dev/null; then
 else
   echo "This system has no apt, so nothing was checked or installed. Skein needs the equivalents of these Debian packages:"
   for name in "${packages[@]}"; do print_requirement "$name"; done
-  echo "docs/internals/building.md has the steps for other distributions."
+  echo "docs/guide/install.md#the-toolchain has the steps for other distributions."
 fi

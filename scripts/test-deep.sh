@@ -3,7 +3,7 @@
 #
 #   scripts/test-deep.sh [PART...]
 #
-# docs/internals/tests.md describes the parts. Those that run servers mostly wait, so the parts that only compute run
+# tests/README.md describes the parts. Those that run servers mostly wait, so the parts that only compute run
 # beside them at low priority. Each part writes its log to build/deep/.
 #
 # SKEIN_FUZZ_SECONDS (60) is the time for each fuzz target, and SKEIN_DEEP_SEEDS (50000) the number of simulator seeds.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs what the tests need, builds them and runs them. See docs/internals/tests.md.
+# Installs what the tests need, builds them and runs them. See docs/internals/testing.md.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=scripts/test-steps.sh

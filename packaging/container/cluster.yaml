@@ -10,7 +10,7 @@ x-node: &node
   image: skein
   restart: unless-stopped
   # Add --sync-replication yes --cluster-quorum nodes to lose no acknowledged write after several faults either, and to let replicas vote.
-  # Add --redis-compat-version 7.4 to report Redis 7.4 instead of 7.0. See docs/reference/redis-versions.md.
+  # Add --redis-compat-version 7.4 to report Redis 7.4 instead of 7.0. See docs/reference/differences.md#redis-versions.
   command: >-
     --cluster-enabled yes --appendonly yes
     --cluster-seeds node1:6379 node2:6379 node3:6379 node4:6379 node5:6379 node6:6379

@@ -11,7 +11,7 @@ x-server: &server
   image: skein
   restart: unless-stopped
   # Add --redis-compat-version 7.4 to the exec line to report Redis 7.4 instead of 7.0.
-  # See docs/reference/redis-versions.md.
+  # See docs/reference/differences.md#redis-versions.
   command:
     - sh
     - -c

@@ -1,4 +1,4 @@
-// Everything that the main thread shares with one I/O thread. docs/internals/io-threads.md has the protocol.
+// Everything that the main thread shares with one I/O thread. src/net/README.md#io-threads has the protocol.
 #pragma once
 
 #include <atomic>

@@ -1,4 +1,4 @@
-// The numbers of the RDB format; docs/internals/files.md tells what they mean. Value types are in
+// The numbers of the RDB format; src/persist/README.md#rdb-files tells what they mean. Value types are in
 // rdb_types.h, the versions that are read in rdb_versions.h.
 #pragma once
 

@@ -517,7 +517,7 @@ def sync_record(shard: int, number: int, *members: str) -> str:
 
 
 def bus_extensions() -> None:
-    """Writes heartbeats with the extensions that docs/internals/cluster.md lists under "Bus extensions"."""
+    """Writes heartbeats with the extensions that src/cluster/README.md lists under "Bus extensions"."""
     identity = {1: b"node-b\0", 3: KNOWN.encode(), 4: b"127.0.0.9\0", 5: b"::1\0", 6: b"\0\7", 7: b"\0\11", 8: b"zone-a\0"}
     status = "7,1,0,5,2,1,7,0,6,2,1,7,0,"
     records = f"1,{sync_record(5, 0, KNOWN, REPLICA)}1,{sync_record(6, 0, OWN)}"

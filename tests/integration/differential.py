@@ -58,7 +58,7 @@ def start_pair(mode, compat):
     if mode == "password":
         options["requirepass"] = "sesame"
     if compat == "7.4":
-        # See docs/reference/redis-versions.md for why other values of these two give different replies.
+        # See docs/reference/differences.md#redis-versions for why other values of these two give different replies.
         options["set-max-listpack-entries"] = options["set-max-intset-entries"]
         options["databases"] = 1 if mode in ("cluster", "slots") else 16
     servers = []

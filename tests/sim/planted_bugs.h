@@ -48,7 +48,7 @@ struct PlantedBugs {
   bool pong_before_update = false;   // a replaced primary gets its UPDATE only on the voter's own link
   bool bump_unknown_epoch = false;   // a primary takes an epoch above one that only a minority knows
 
-  // Each of these leaves out one rule of docs/internals/sync-replication.md.
+  // Each of these leaves out one rule of src/cluster/node/sync/README.md.
   bool commit_without_members = false;  // 1: commits without the members
   bool show_inherited_data = false;     // 2: counts inherited data as committed
   bool remove_before_chosen = false;    // 3: stops waiting for a member before its removal is chosen
@@ -126,7 +126,7 @@ struct PlantedBugs {
   bool fail_back_after_serving = false;  // takes any demotion after a restart for a crash
   bool ignore_slow_replica = false;      // a spare does not wait to hear from a replica
 
-  // Each of these leaves out a part of one rule of docs/internals/dataset-versions.md.
+  // Each of these leaves out a part of one rule of src/replication/README.md#dataset-versions.
   bool ignore_shard_hash = false;           // R1
   bool version_from_nodes_conf = false;     // R1
   bool generation_without_epoch = false;    // R2
@@ -138,7 +138,7 @@ struct PlantedBugs {
   bool keep_loaded_generation = false;      // R3
   bool ignore_rival_generation = false;     // R4
 
-  // Each of these breaks one rule of docs/internals/read-lease.md.
+  // Each of these breaks one rule of src/cluster/node/sync/README.md#the-read-lease.
   bool grant_without_promise = false;      // L1: grants a lease without a promise
   bool promise_without_margin = false;     // L1: assumes that all clocks have the same rate
   bool lease_from_any_member = false;      // L2: needs the grant of only one member
@@ -161,7 +161,7 @@ struct PlantedBugs {
   bool release_all_parts = false;       // sends all replies of a connection when its first write is committed
   bool clear_keys_while_serving = false;  // forgets the uncommitted keys although its offsets continue
 
-  // These bugs break the rules of docs/internals/node-quorum.md.
+  // These bugs break the rules of src/cluster/node/sync/README.md#quorums-of-all-nodes.
   bool promote_with_fresh_epoch = false;
   bool succeed_in_known_epoch = false;
   bool succeed_with_own_slot_map = false;
@@ -181,7 +181,7 @@ struct PlantedBugs {
   bool switch_back_alone = false;
   bool end_series_beside_claim = false;  // turns a shard asynchronous while another has a claim
 
-  // These bugs break the rules of docs/internals/seal.md and of clean stops.
+  // These bugs break the rules of src/cluster/node/sync/README.md#the-seal and of clean stops.
   bool commit_before_seal = false;
   bool seal_before_aof = false;
   bool ack_before_erasure = false;
@@ -194,7 +194,7 @@ struct PlantedBugs {
   bool remove_members_at_shutdown = false;
   bool exit_while_acceptor = false;
 
-  // These leave out the rules of docs/internals/group-membership.md.
+  // These leave out the rules of src/cluster/forming/README.md#replica-groups.
   bool adopt_changed_role = false;
   bool replicaof_while_adopting = false;
   bool replica_accepts_first = false;
@@ -212,7 +212,7 @@ struct PlantedBugs {
   bool rejoin_after_dissolving = false;
   bool keep_link_out_of_step = false;
 
-  // This leaves out the rule of docs/internals/slot-migration.md that has this number.
+  // This leaves out the rule of src/cluster/node/migration/README.md that has this number.
   int skipped_handover_rule = 0;
 
   // Voters do not tell a candidate that its primary has a newer config epoch.

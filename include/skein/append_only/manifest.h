@@ -5,8 +5,8 @@
 // deleted.
 //
 // Skein adds comment lines, which Redis drops when it rewrites the manifest. They show whether the manifest
-// and its files are still as the server wrote them; docs/internals/append-only.md lists them. A manifest
-// without files means that the initial rewrite has not finished.
+// and its files are still as the server wrote them; src/persist/README.md#the-append-only-file lists them. A
+// manifest without files means that the initial rewrite has not finished.
 //
 // This class does no I/O. The caller must write a changed manifest to disk before it relies on the change.
 #pragma once

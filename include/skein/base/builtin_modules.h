@@ -1,6 +1,6 @@
 // The registry of built-in modules. A built-in module is a value type and its commands, which Redis gets from
 // a loadable module and Skein implements natively in src/modules/<name>. See
-// docs/internals/adding-a-value-type.md.
+// docs/internals/extending.md#adding-a-value-type.
 #pragma once
 
 #include <array>
@@ -43,7 +43,7 @@ std::span<const CommandSpec* const> bloom_commands();
 // Returns one member of every registration. This runs at compile time, so a layer that reads only the names
 // does not link the modules' code.
 template <typename Member>
-consteval auto registered(Member ModuleRegistration::*member) {
+consteval auto registered(Member ModuleRegistration::* member) {
   const std::array registrations{
       ModuleRegistration{
           .module = {.name = "json",
@@ -85,7 +85,7 @@ using ModuleIndex = std::size_t;
 // A number of keys for each module.
 using ModuleCounts = std::array<std::uint64_t, kBuiltinModules.size()>;
 
-[[nodiscard]] constexpr std::optional<ModuleIndex> find_module(std::string_view BuiltinModule::*member,
+[[nodiscard]] constexpr std::optional<ModuleIndex> find_module(std::string_view BuiltinModule::* member,
                                                                std::string_view value) {
   for (ModuleIndex module = 0; module < kBuiltinModules.size(); ++module) {
     if (kBuiltinModules[module].*member == value) return module;

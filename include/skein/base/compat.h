@@ -1,8 +1,8 @@
 // The table of everything that `redis-compat-version` changes. Each member is one difference, with its value
 // in Redis 7.0 and in Redis 7.4. Code reads the member that it needs, and never tests the version itself.
 //
-// docs/reference/redis-versions.md lists the same differences for users. New commands and options do not
-// belong here, because they work under both settings.
+// docs/reference/differences.md#redis-versions lists the same differences for users. New commands and options
+// do not belong here, because they work under both settings.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
-// The kinds of kept copies (docs/reference/kept-copies.md). A copy's name ends with its kind, so the kind
-// outlasts a restart.
+// The kinds of kept copies (docs/reference/files.md#kept-copies). A copy's name ends with its kind, so the
+// kind outlasts a restart.
 #pragma once
 
 #include <cstdint>

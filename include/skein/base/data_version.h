@@ -1,6 +1,6 @@
 // Dataset versions, which order all copies of a shard's data. A version is a generation and a replication
 // offset. The generation is part of the replication ID, so data files and replicas of any server carry it.
-// See docs/internals/dataset-versions.md.
+// See src/replication/README.md#dataset-versions.
 #pragma once
 
 #include <compare>

@@ -1,5 +1,5 @@
 // Compares two copies of a dataset. Every decision that promotes a node or replaces its data uses this one
-// comparison, because offsets mean nothing across histories. See docs/internals/dataset-versions.md.
+// comparison, because offsets mean nothing across histories. See src/replication/README.md#dataset-versions.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // Decides whether a replica can take over from its primary, and names the obstacle if it cannot. The shutdown
 // handover, failback, the replica exchange, elections, DOCTOR and the dashboard all use this answer.
-// See docs/internals/successors.md.
+// See src/replication/README.md#checking-successors.
 #pragma once
 
 #include <cstddef>

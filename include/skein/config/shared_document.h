@@ -1,5 +1,5 @@
 // The document of the settings record: the value of every name that CLUSTER APPLY has shared. The encoding is
-// described in docs/internals/shared-settings.md.
+// described in src/cluster/settings/README.md#the-shared-document.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Sets aside a file that belonged to a node's former cluster. See docs/reference/stored-files.md.
+// Sets aside a file that belonged to a node's former cluster. See docs/reference/files.md#stored-files.
 #pragma once
 
 #include <string>

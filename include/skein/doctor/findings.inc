@@ -81,7 +81,7 @@ FINDING(kLastSnapshotFailed, kWarning, "The last snapshot failed",
         kStorage, kStorage)
 FINDING(kKeptCopyUnwritten, kWarning, "A copy of keys cannot be written",
         "This node has keys whose slots now belong to another shard, and cannot write their [kept "
-        "copy](kept-copies.md#retention-and-disk-space).",
+        "copy](files.md#retention-and-disk-space).",
         kStorage)
 FINDING(kEndRefused, kWarning, "A shutdown was refused",
         "Within the last hour, the server refused to shut down because it could not save its data, or because "
@@ -179,11 +179,11 @@ FINDING(kSyncNoLease, kCritical, "A primary has no read lease",
         kNoQuorum, kOutage, kVoters)
 FINDING(kNotFormed, kCritical, "The cluster or group is not formed yet",
         "This node is waiting for [the cluster or group to form](cluster.md#forming-a-cluster), or for an "
-        "[adoption](replica-groups.md#an-interrupted-conversion) to be decided. If a node that was chosen as "
+        "[adoption](cluster.md#an-interrupted-conversion) to be decided. If a node that was chosen as "
         "a primary was lost before it took its slots, run `redis-cli --cluster fix <any node>`.\n\n"
         "A seed that starts from a standalone server's dump can have keys in every slot. It then serves "
         "clients alone, because no slots remain for the other shards. Start with `cluster-shards 1` and "
-        "rebalance afterward, or use a [live copy](live-copy.md).",
+        "rebalance afterward, or use a [live copy](tools.md#live-copy).",
         kAbsence, kOutage)
 FINDING(kSlotsWithoutOwner, kCritical, "Some keys have no primary",
         "This node knows no owner for the listed slots.\n\n"
@@ -264,7 +264,7 @@ FINDING(kSettingsNoQuorum, kWarning, "The shared settings cannot be changed",
         "current values stay in force.",
         kNoQuorum)
 FINDING(kSettingsBehind, kWarning, "Nodes have outdated shared settings",
-        "The named nodes have an older version of the [shared settings](shared-settings.md), so revoked "
+        "The named nodes have an older version of the [shared settings](access.md#shared-settings), so revoked "
         "passwords may work there.",
         kAbsence)
 FINDING(kSecretNotShared, kWarning, "Nodes have not proved the cluster secret",
@@ -305,28 +305,28 @@ FINDING(kHandoverStalled, kCritical, "A slot handover has stalled",
         "`cluster-node-timeout`, usually for the other shard. If the owner of the slots is unknown, their "
         "commands get `CLUSTERDOWN`. Otherwise the finding is only a warning.")
 FINDING(kSettingsNotApplied, kCritical, "Nodes do not apply the shared settings",
-        "The named nodes lack some or all of the [shared settings](shared-settings.md), and will not catch up "
+        "The named nodes lack some or all of the [shared settings](access.md#shared-settings), and will not catch up "
         "by themselves. They have the feature off, could not apply a name, or have the settings of another "
         "cluster.")
 FINDING(kRestoreUnfinished, kWarning, "A restore has not finished",
-        "[`--restore`](backup.md#restore) or [`--copy`](live-copy.md) is still running or was interrupted.")
+        "[`--restore`](tools.md#restore) or [`--copy`](tools.md#live-copy) is still running or was interrupted.")
 FINDING(kNewerDataDiscarded, kWarning, "Data was discarded that no other node may have",
         "A full sync or the loss of slots has removed data that no other node is known to have. The "
-        "finding ends when you move the [kept copy](kept-copies.md#last-copies) away or restart the node, "
+        "finding ends when you move the [kept copy](files.md#last-copies) away or restart the node, "
         "or after a day if there is no copy.\n\n"
         "The copy may contain nothing new if Redis or Skein before 0.2.0 wrote the RDB file, or if the "
         "replica stopped within a second of the AOF's last write.")
 FINDING(kRestoreOverridden, kWarning, "A restored file is not being served",
-        "The data of a [placed file](kept-copies.md#placed-files) has been replaced. The finding lasts until "
+        "The data of a [placed file](files.md#placed-files) has been replaced. The finding lasts until "
         "you move the kept file away. If you want that data and slots have moved since the backup, [restore "
         "the files of all shards](../guide/backup.md#restore) into an empty cluster.")
 FINDING(kOtherHostsRefused, kWarning, "Protected mode refuses remote clients",
         "The server has rejected remote clients, because `protected-mode` is on and no password is set.")
 FINDING(kNodeWithoutPassword, kWarning, "Some nodes need no password",
         "With `cluster-settings yes`, the named nodes [can be administered without a "
-        "password](shared-settings.md#nodes-without-a-password), although other nodes have one.")
+        "password](access.md#nodes-without-a-password), although other nodes have one.")
 FINDING(kRequirepassIdle, kWarning, "requirepass has no effect",
-        "[The ACL definition of the default user](users.md#requirepass-and-the-default-user) overrides "
+        "[The ACL definition of the default user](access.md#requirepass-and-the-default-user) overrides "
         "`requirepass`, and does not include that password.")
 FINDING(kPaused, kWarning, "Clients are paused",
         "`CLIENT PAUSE` is blocking writes or all commands.")
@@ -357,7 +357,7 @@ FINDING(kSyncNotActive, kWarning, "Synchronous replication is not active",
         "With `sync-replication yes`, this shard is not protected yet, or the listed nodes lack that "
         "value.\n\n"
         "With `auto`, the named nodes [keep shards "
-        "asynchronous](../guide/sync-replication.md#when-a-shard-stays-asynchronous). The finding is a "
+        "asynchronous](../guide/operate.md#when-a-shard-stays-asynchronous). The finding is a "
         "warning for a replica that is writable or far away. It is only a notice for Redis, Valkey and "
         "`sync-replication no`, and if a shard needs over 10 seconds, besides its full syncs, to turn "
         "synchronous. It leaves out replicas with `cluster-replica-no-failover yes`, and shards whose "
@@ -367,7 +367,7 @@ FINDING(kReplicaLacksModule, kWarning, "A replica lacks a module",
         "not load them](modules.md#replicas-without-the-modules).")
 FINDING(kQuorumPending, kWarning, "cluster-quorum is not in effect yet",
         "This node's `cluster-quorum` is not in effect, because the cluster [has not switched "
-        "yet](../guide/sync-replication.md#turn-it-on). On a node with `primaries` this is only a notice: the "
+        "yet](../guide/operate.md#turn-it-on). On a node with `primaries` this is only a notice: the "
         "node follows the cluster, but cannot be downgraded.")
 FINDING(kQuorumUnsupported, kWarning, "A node does not support cluster-quorum nodes",
         "The cluster uses `cluster-quorum nodes`, and a Redis or Valkey node has tried to join within the "
@@ -406,10 +406,10 @@ FINDING(kMemoryFragmented, kNotice, "Memory is fragmented",
         "At least 40% more memory is resident than allocated, and [the "
         "waste](configuration.md#active-defragmentation) exceeds `active-defrag-ignore-bytes`.")
 FINDING(kTailDiscarded, kNotice, "A failover has lost unreplicated writes",
-        "A failover has lost the [last writes of the former primary](kept-copies.md#tails), and this node had "
+        "A failover has lost the [last writes of the former primary](files.md#tails), and this node had "
         "them. The finding ends with the copy or a restart, or after a day if there is no copy.")
 FINDING(kKeptCopies, kNotice, "Copies of replaced data were kept",
-        "Skein has [preserved a data file under another name](kept-copies.md).")
+        "Skein has [preserved a data file under another name](files.md#kept-copies).")
 FINDING(kIoThreadsCapped, kNotice, "io-threads exceeds the available cores",
         "[`io-threads`](configuration.md#io-threads) exceeds the number of cores that the process may use.")
 FINDING(kTooFewPrimaries, kNotice, "Too few primaries for a failover",
@@ -456,7 +456,7 @@ FINDING(kPlaintextAccepted, kWarning, "Only some nodes accept plaintext clients"
         "Some nodes accept only TLS clients, but the named ones also accept plaintext.")
 FINDING(kOpenBus, kNotice, "The cluster bus has no authentication",
         "Clients need a password, but the cluster bus listens beyond loopback, and either [admits any "
-        "peer](security.md#the-password-on-the-bus) or has members that do not sign with that password.")
+        "peer](access.md#the-password-on-the-bus) or has members that do not sign with that password.")
 
 // Findings of Sentinels.
 FINDING(kPrimaryDown, kCritical, "The primary is down",
@@ -479,7 +479,7 @@ FINDING(kRefused, kCritical, "The Sentinel's password is rejected",
         "A server or another Sentinel rejects this Sentinel because its password is missing or wrong.",
         kNone, kNone, kSentinel)
 FINDING(kCommandRefused, kCritical, "A server rejects a Sentinel's command",
-        "A server rejects [a command that Sentinels need](../guide/run-sentinels.md#renamed-commands).",
+        "A server rejects [a command that Sentinels need](../guide/sentinels.md#renamed-commands).",
         kNone, kNone, kSentinel)
 FINDING(kQuorumTooLarge, kCritical, "The quorum exceeds the number of Sentinels",
         "The quorum exceeds the number of known Sentinels, so no automatic failover can start.",
@@ -520,7 +520,7 @@ FINDING(kTilt, kCritical, "The Sentinel is in TILT mode",
         kNone, kNone, kSentinel)
 FINDING(kConfigurationNotWritten, kWarning, "The configuration file is not writable",
         "The configuration file is not writable, so the Sentinel saves its state in [a fallback "
-        "file](../guide/run-sentinels.md#read-only-configuration-files).",
+        "file](../guide/sentinels.md#read-only-configuration-files).",
         kNone, kNone, kSentinel)
 FINDING(kNothingSaved, kCritical, "The Sentinel cannot save its state",
         "Neither the configuration file nor the fallback file is writable, so a restart would lose the "

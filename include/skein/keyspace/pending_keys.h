@@ -1,6 +1,6 @@
 // Passes each key that exists now to a taker exactly once, with its present value, while the keyspace keeps
 // changing. A key is *pending* until it is passed, which happens when the walk reaches it or just before it
-// changes. See docs/internals/snapshots.md.
+// changes. See src/persist/README.md#background-snapshots.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 // Moves the socket I/O and TLS work of a ClientNet's connections to other threads. The connections and their
 // handler stay on the main thread, which is the only one that may use this class.
-// docs/internals/io-threads.md describes the design.
+// src/net/README.md#io-threads describes the design.
 #pragma once
 
 #include <cstddef>

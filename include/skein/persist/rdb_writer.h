@@ -1,5 +1,5 @@
 // Writes a data set as an RDB file: of version 10, as Redis 7.0 does, unless the data needs a later one or
-// the reader an earlier one (the format is described in docs/internals/files.md).
+// the reader an earlier one (the format is described in src/persist/README.md#rdb-files).
 //
 // It writes to a sink, and handles neither files nor threads.
 #pragma once

@@ -2,7 +2,7 @@
 //
 // A key is encoded exactly once: when the walk reaches it, or just before it changes. A large value is frozen
 // instead, and its parts are encoded in later steps. This class does no I/O and reads no clock. See
-// docs/internals/snapshots.md.
+// src/persist/README.md#background-snapshots.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 // Tracks where a server's data stands in which replication history, and derives every report of that: the
 // stamp for elections, the position for kept copies, the metadata of files, and the INFO fields. The server
-// and both simulators run it. It does no I/O. See docs/internals/dataset-versions.md.
+// and both simulators run it. It does no I/O. See src/replication/README.md#dataset-versions.
 #pragma once
 
 #include <cstdint>

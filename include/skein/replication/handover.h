@@ -4,7 +4,7 @@
 //                        |                                             |
 //                        +------ abort, timeout without FORCE ---------+--> none, as before
 //
-// Decides; the owner pauses writers, follows and comes back. Docs: docs/internals/replication.md.
+// Decides; the owner pauses writers, follows and comes back. Docs: src/replication/README.md.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // Changes a cluster node's replication ID, so that the ID and the offset are always a true version of its
-// data (docs/internals/dataset-versions.md). The cluster state machine chooses the generations; this class
-// decides when they take effect. It does no I/O.
+// data (src/replication/README.md#dataset-versions). The cluster state machine chooses the generations; this
+// class decides when they take effect. It does no I/O.
 //
 // A primary *holds* an ID that it has loaded or replicated. Other nodes may have more of that stream, so the
 // primary must not extend it. In all functions, `end` is the present end of the stream.

@@ -3,7 +3,7 @@
 //
 // Knows no sockets, no files and no data: it is told what happened and gives effects, to be carried out in
 // their order. The daemon and a simulator run the same machine. The machine's owner judges what a payload
-// holds and how the stream is executed. docs/internals/replication.md has the states drawn.
+// holds and how the stream is executed. src/replication/README.md has the states drawn.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // Decides whether a standalone primary that has crashed first copies the dataset of one of its replicas, and
-// how long it waits for them. Does no I/O. See docs/internals/recovery.md.
+// how long it waits for them. Does no I/O. See src/replication/README.md#restart-recovery.
 //
 // Invariant: the primary serves neither clients nor syncs while a replica that keeps offering later writes
 // has not been copied, unless the copies fail. It never copies a dataset that its own contains.

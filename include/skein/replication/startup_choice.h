@@ -1,5 +1,5 @@
 // Decides which file a server loads at startup, and how the loaded data ranks among the copies of its shard.
-// Does no I/O. See docs/internals/files.md.
+// Does no I/O. See src/persist/README.md#rdb-files.
 #pragma once
 
 #include <cstdint>

@@ -4,7 +4,7 @@
 // Sentinels normally demote a replica that reports the primary role, because such a server is usually left
 // over from a failed failover, is a returning former primary, or was started without `replicaof`. Demoting a
 // manually promoted replica, however, would discard the writes that it has accepted since its promotion.
-// docs/internals/sentinel.md lists the cases.
+// src/sentinel/README.md lists the cases.
 #pragma once
 
 #include <memory>

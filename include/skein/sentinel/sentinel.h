@@ -1,7 +1,7 @@
 // The Sentinel state machine: monitors primaries and their replicas, agrees with other Sentinels that a
 // primary is down, and promotes a replica. It does no I/O. Its inputs are timer ticks, replies and commands,
 // and its output is an ordered list of effects. The server and the simulator run the same class. See
-// docs/internals/sentinel.md.
+// src/sentinel/README.md.
 #pragma once
 
 #include <cstdint>

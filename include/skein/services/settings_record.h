@@ -1,5 +1,5 @@
 // The interface between the settings record, which the nodes agree on, and the code that edits and applies
-// its document. See docs/internals/settings-record.md. All calls are made on the main thread.
+// its document. See src/cluster/settings/README.md. All calls are made on the main thread.
 //
 // Callbacks run from the event loop, never inside a call to this interface, a command or a script.
 #pragma once

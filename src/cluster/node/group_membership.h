@@ -1,5 +1,6 @@
 // Decides whether a node with a group-name is a standalone server or part of its group, keeps different
-// groups apart, and implements CLUSTER DISSOLVE. Rule numbers refer to docs/internals/group-membership.md.
+// groups apart, and implements CLUSTER DISSOLVE. Rule numbers refer to
+// src/cluster/forming/README.md#replica-groups.
 #pragma once
 
 #include <optional>

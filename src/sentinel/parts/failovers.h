@@ -1,4 +1,4 @@
-// The failover state machine, whose states are listed in docs/internals/sentinel.md. A failover can abort
+// The failover state machine, whose states are listed in src/sentinel/README.md. A failover can abort
 // only until the promotion is confirmed. After that, the other servers are always reconfigured to replicate
 // from the new primary, however long that takes.
 #pragma once

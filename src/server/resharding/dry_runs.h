@@ -1,6 +1,6 @@
 // Implements CLUSTER REBALANCE DRYRUN and CLUSTER DRAIN DRYRUN, and the CHECK requests that they send to
 // other nodes. A dry run opens the same node-to-node connections as the real run would, so it finds wrong
-// passwords, missing permissions and unreachable ports. See docs/internals/slot-migration.md.
+// passwords, missing permissions and unreachable ports. See src/cluster/node/migration/README.md.
 #pragma once
 
 #include <deque>

@@ -1,5 +1,6 @@
 // Keeps the clients of a replica group on the node that can serve them. They know nothing of MOVED, and look
-// for the primary again only when their connection closes. See docs/internals/replica-groups.md.
+// for the primary again only when their connection closes. See
+// src/cluster/forming/README.md#groups-in-the-server.
 #pragma once
 
 #include <skein/base/serving_role.h>

@@ -1,5 +1,6 @@
 // Connects SealMachine to the AOF, the replication link and the seal file. The file is written on a thread of
-// its own, so that the next fsync of the AOF can run at the same time. See docs/internals/seal.md.
+// its own, so that the next fsync of the AOF can run at the same time. See
+// src/cluster/node/sync/README.md#the-seal.
 #pragma once
 
 #include <memory>

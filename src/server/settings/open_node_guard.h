@@ -1,5 +1,5 @@
 // Keeps rights that a client has gained on a node without a password from reaching the nodes that have one.
-// docs/reference/shared-settings.md#nodes-without-a-password has the rules.
+// docs/reference/access.md#nodes-without-a-password has the rules.
 #pragma once
 
 #include <optional>

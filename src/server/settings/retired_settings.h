@@ -1,5 +1,5 @@
 // Ends the effect of a settings record that this node has retired, without removing its password or turning
-// its AOF off. See docs/reference/stored-files.md#retired-settings.
+// its AOF off. See docs/reference/files.md#retired-settings.
 #pragma once
 
 #include <optional>

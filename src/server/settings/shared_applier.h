@@ -1,5 +1,5 @@
 // Makes this node's directives, users and function libraries follow the shared document, and reports the
-// names that it ignores or cannot apply. See docs/internals/shared-settings.md.
+// names that it ignores or cannot apply. See src/cluster/settings/README.md#the-shared-document.
 #pragma once
 
 #include <set>

@@ -2,7 +2,7 @@
 //
 // Nothing ever updates that file, so serving it would bring back keys that were deleted long ago. Once the
 // file is outdated, the node does not become or stay a primary with it, unless an operator promotes the node.
-// A replica still loads the file, which may spare it a full sync. See docs/internals/files.md.
+// A replica still loads the file, which may spare it a full sync. See src/persist/README.md#rdb-files.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // Decides which of two data files is newer, and whether they are from different shards.
-// Does no I/O. See docs/internals/restore.md.
+// Does no I/O. See src/tools/README.md#the-restore-plan.
 #pragma once
 
 #include "dump_scanner.h"

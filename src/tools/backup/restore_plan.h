@@ -1,5 +1,5 @@
 // Decides which of the given files a restore uses, and whether they are complete. Does no I/O.
-// docs/internals/restore.md gives the rules.
+// src/tools/README.md#the-restore-plan gives the rules.
 #pragma once
 
 #include <span>

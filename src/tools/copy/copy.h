@@ -1,5 +1,5 @@
 // --copy: copies a running server, group or cluster into another one, follows its changes, and cuts over.
-// docs/internals/live-copy.md explains why the target then equals the source.
+// src/tools/README.md#live-copy explains why the target then equals the source.
 #pragma once
 
 #include <skein/config/command_line.h>

@@ -1,4 +1,4 @@
-// Runs the example command of docs/internals/adding-a-command.md through the real dispatcher.
+// Runs the example command of docs/internals/extending.md#adding-a-command through the real dispatcher.
 #include "commands/lists/family.h"
 #include "fixture.h"
 

@@ -56,7 +56,7 @@ VALKEY_OPTIONS = re.compile(rb"(\S+( (NX|XX|GT|LT|XX GT|XX LT))?)?|((NX|XX) ?)?(
 
 
 def is_field_call_comparable(family, upper):
-    """Excludes commands that Redis and Valkey handle differently. docs/reference/expiring-fields.md lists them."""
+    """Excludes commands that Redis and Valkey handle differently. docs/reference/commands.md#hash-field-expiration lists them."""
     if family == "redis":
         if upper[0] == b"HSETEX":
             return not {b"NX", b"XX"} & set(upper)

@@ -76,7 +76,7 @@ LARGE_SETS = [
      many(0, 2, "GET", one(b"#", b"*", b"1*"))),
 ]
 
-# These replies depend on the encoding, which Redis 7.4 chooses by the size of the input (docs/reference/redis-versions.md).
+# These replies depend on the encoding, which Redis 7.4 chooses by the size of the input (docs/reference/differences.md#redis-versions).
 ENCODING_DEPENDENT = [
     (6, "OBJECT", "ENCODING", one(ANY_SET, ZSET)),
     (1, one(words("SSCAN", ANY_SET), words("ZSCAN", ZSET)), b"0", "COUNT", b"100000", maybe(0.5, "MATCH", b"*1")),

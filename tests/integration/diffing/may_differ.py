@@ -264,7 +264,7 @@ def command_rows(reply):
 
 
 # The columns of COMMAND INFO in which Skein agrees with only one of Redis 7.0 and 7.4, whichever version it reports.
-# docs/reference/redis-versions.md lists them.
+# docs/reference/differences.md#redis-versions lists them.
 ARITY, FLAGS, CATEGORIES, KEY_SPECS = 1, 2, 6, 8
 COLUMNS_OF_ONE_VERSION = {
     **dict.fromkeys([b"zrank", b"zrevrank"], {ARITY}),

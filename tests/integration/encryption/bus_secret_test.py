@@ -28,7 +28,7 @@ IP_BIND_ADDRESS_NO_PORT = 24
 
 
 class Link:
-    """An outgoing cluster bus connection that implements the handshake in docs/internals/encryption.md."""
+    """An outgoing cluster bus connection that implements the handshake in src/cluster/bus/README.md."""
 
     def __init__(self, server, source="127.0.0.1", nonce=None):
         self.socket = socket.socket()

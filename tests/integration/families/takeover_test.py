@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Migrates a live six-node cluster to Skein node by node and back, following docs/guide/migrating-from-redis.md.
+"""Migrates a live six-node cluster to Skein node by node and back, following docs/guide/migrating.md.
 
 ioredis writes throughout, and no acknowledged write may be lost. The test prints the number of errors that ioredis returns to
 its caller. As a baseline, it repeats the steps with the cluster's original server instead of Skein.

@@ -131,7 +131,7 @@ def check_sick_host(trial: Trial) -> Iterator[str]:
 
 
 def expects_copy(trial: Trial, node: Node, finding: Finding) -> bool:
-    """Returns whether docs/reference/kept-copies.md lets the node warn about a copy in this step."""
+    """Returns whether docs/reference/files.md#kept-copies lets the node warn about a copy in this step."""
     observations = [seen for stage in trial.observer.stages for seen in stage.shards if node.number in seen.nodes]
     if "another shard owns slots" in finding.text:
         # It has restarted from a file that still has migrated keys. Only a cache keeps such a file beyond the step.

@@ -27,7 +27,7 @@ SURVIVABLE_FAULTS = {
     "shard-shutdown": Step(shards.shut_down),
 }
 
-# docs/internals/fault-results.md compares the downtime in these with Redis's.
+# docs/measurements.md#fault-tests compares the downtime in these with Redis's.
 ORDINARY_FAILURES = {
     "reboot": Step(hosts.reboot),
     "reboot-all-replica-lost": Step(hosts.reboot_all_losing_replica),

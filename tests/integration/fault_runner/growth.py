@@ -44,7 +44,7 @@ FILE_MEASURES = {
 }
 LIMITS = {
     "AOF percent of rewrite size": 125,  # The nodes of a shard take turns with rewrites, so one may start late.
-    "tail copies": 1,  # Of one file. See docs/reference/kept-copies.md.
+    "tail copies": 1,  # Of one file. See docs/reference/files.md#kept-copies.
     "replication IDs in nodes.conf": 32,  # Two lists of Lineage::kMaxIds.
     "recovery points in nodes.conf": 8,  # RecoveryPoints::kMaxPoints.
 }

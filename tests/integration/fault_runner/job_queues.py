@@ -1,4 +1,4 @@
-"""Sidekiq, Celery and BullMQ as additional clients. docs/internals/fault-results.md describes the method."""
+"""Sidekiq, Celery and BullMQ as additional clients. docs/measurements.md#fault-tests describes the method."""
 
 import bisect
 import collections

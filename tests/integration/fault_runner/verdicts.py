@@ -65,7 +65,7 @@ NOT_REPLICATED = Reason("The replica had not received the write", 8)
 REPLACED = Reason("The Sentinels had replaced the primary", 8)
 RESYNCED = Reason("The Sentinels did not replace a restarted primary, so its replicas resynced from it", 8)
 SECOND_FAULT = Reason("The primary failed while it had no replica in sync", 8)
-# With these reasons, docs/reference/kept-copies.md promises a copy.
+# With these reasons, docs/reference/files.md#kept-copies promises a copy.
 NEEDS_KEPT_COPY = (COPY_ABSENT, RESYNCED)
 
 
@@ -191,7 +191,7 @@ def sick_host_limit(node_timeout: float) -> float:
 
 
 def durable_until(persistence: Persistence, cause: Cause, stopped: float, last_snapshot: float) -> float:
-    """Implements the table "What one server keeps" of data-safety.md."""
+    """Implements what docs/guide/guarantees.md promises for the files of one server."""
     if persistence in (Persistence.NONE, Persistence.CACHE):
         return -math.inf
     if persistence == Persistence.ALWAYS or cause == Cause.SHUTDOWN:

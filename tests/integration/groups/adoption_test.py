@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Running replication becomes a replica group and goes back, as in docs/guide/migrating-from-redis.md."""
+"""Running replication becomes a replica group and goes back, as in docs/guide/migrating.md."""
 
 import os
 import sys

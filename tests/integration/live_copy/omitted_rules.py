@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Checks that a test fails for each rule of docs/internals/live-copy.md that is omitted.
+"""Checks that a test fails for each rule of src/tools/README.md#live-copy that is omitted.
 
 It compiles the copy tool once more, with a switch for each omission, and links it with the objects of the release build.
 """

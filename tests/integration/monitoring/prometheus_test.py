@@ -27,7 +27,7 @@ from testbed.tls import usual  # noqa: E402
 RULES = REPOSITORY / "conf" / "prometheus-alerts.yml"
 INHIBITION = REPOSITORY / "conf" / "alertmanager-inhibit.yml"
 DASHBOARD = REPOSITORY / "conf" / "grafana-dashboard.json"
-# docs/reference/metrics.md lists these metrics of redis_exporter as missing or renamed.
+# docs/reference/info.md#the-metrics-port lists these metrics of redis_exporter as missing or renamed.
 NOT_EXPORTED = re.compile(
     r"redis_(exporter_|target_scrape_|last_key_groups_|module_fork_|cluster_stats_messages_|clients_in_timeout_table"
     r"|slave_expires_tracked_keys|dump_payload_sanitizations|cluster_(failback|replica_exchange)_state|cluster_write_lease(_left_ms)?$|\w+_duration_sec$"

@@ -191,7 +191,7 @@ class Directories(MigrationTest):
             self.assertFalse(self.is_undecidable(slot, newest, given, output), f"a wrong value in slot {slot} would be exempt")
 
     def is_undecidable(self, slot, newest, given, output):
-        """Returns whether one of the two limits in docs/reference/backup.md applies. Neither does to Skein's dumps."""
+        """Returns whether one of the two limits in docs/reference/tools.md#backup-and-restore applies. Neither does to Skein's dumps."""
         def lacks_slots(file):
             return self.is_redis or file.path.is_dir()
 

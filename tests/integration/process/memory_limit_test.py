@@ -412,7 +412,7 @@ class Uncounted(MemoryTest):
             for _ in range(100):
                 server.ask("PUBLISH", "news", "x" * 100_000)
             # An I/O thread keeps its own copy of what each socket has not accepted. If the thread lags, that is up to
-            # the connection's output window plus one message (docs/internals/io-threads.md).
+            # the connection's output window plus one message (src/net/README.md#io-threads).
             at_threads = 50 * (256 * 1024 + 100_000) * figure(server, "server", "io_threads_active")
             self.assertLess(figure(server, "memory", "mem_not_counted_for_evict"), MIB + at_threads)
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Clusters without a `sync-replication` line: the guarantee, and the rules of docs/internals/sync-by-default.md."""
+"""Clusters without a `sync-replication` line: the guarantee, and the rules of src/cluster/node/sync/README.md#the-default-mode."""
 
 import os
 import shutil

@@ -1,6 +1,6 @@
-// Checks the rule of docs/reference/kept-copies.md: when a full sync or the loss of a slot removes the last
-// copy of an acknowledged write, the node keeps a copy or reports the loss. It may treat the write as a mere
-// tail only if another node was promoted in place of its writer.
+// Checks the rule of docs/reference/files.md#kept-copies: when a full sync or the loss of a slot removes the
+// last copy of an acknowledged write, the node keeps a copy or reports the loss. It may treat the write as a
+// mere tail only if another node was promoted in place of its writer.
 //
 // The check knows who has a write from the ledger alone, and reads no replication ID, offset or version. A
 // write that a fault has destroyed is in no dataset any more, so it needs no exemption.

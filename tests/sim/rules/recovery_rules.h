@@ -1,5 +1,6 @@
 // Checks that a recovery continues from the highest version among the nodes that have been answering it (R5
-// in docs/internals/recovery.md). It looks at the datasets themselves, and not at the nodes' reports.
+// in src/replication/README.md#restart-recovery). It looks at the datasets themselves, and not at the nodes'
+// reports.
 #pragma once
 
 #include <map>

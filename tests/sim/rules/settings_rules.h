@@ -1,4 +1,4 @@
-// Checks the guarantees of docs/internals/settings-record.md. Only a TAKEOVER may lose a change.
+// Checks the guarantees of src/cluster/settings/README.md. Only a TAKEOVER may lose a change.
 #pragma once
 
 #include <map>

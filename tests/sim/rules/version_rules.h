@@ -1,4 +1,4 @@
-// Checks the rules of docs/internals/dataset-versions.md whenever a primary writes or serves a sync.
+// Checks the rules of src/replication/README.md#dataset-versions whenever a primary writes or serves a sync.
 #pragma once
 
 #include <map>

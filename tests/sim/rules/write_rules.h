@@ -25,7 +25,7 @@ class WriteRules {
 
   // Makes a second writer a violation. The one-fault tests call this, because promise 2 includes that check.
   void require_single_writer() { requires_single_writer_ = true; }
-  // Checks only for a second writer, which is a violation unless docs/internals/cluster.md can explain it.
+  // Checks only for a second writer, which is a violation unless src/cluster/README.md can explain it.
   void check_automatic_shards() { is_automatic_ = true; }
 
   // Returns the value to store.

@@ -1,4 +1,4 @@
-// Scripted runs for the rules of `sync-replication auto` (docs/internals/sync-by-default.md).
+// Scripted runs for the rules of `sync-replication auto` (src/cluster/node/sync/README.md#the-default-mode).
 #pragma once
 
 #include "runs/sync_scenarios.h"

@@ -1,4 +1,4 @@
-// Runs with `cluster-replica-exchange yes`. Rule numbers refer to docs/internals/placement.md.
+// Runs with `cluster-replica-exchange yes`. Rule numbers refer to src/cluster/node/placement/README.md.
 #pragma once
 
 #include <span>

@@ -12,7 +12,8 @@ namespace skein::sim {
 [[nodiscard]] SeedRun run_group_seed(Seed seed, bool fails_test = true);
 [[nodiscard]] SeedRun run_witness_seed(Seed seed);
 
-// Each scenario passes as it is, and fails if one rule of docs/internals/group-membership.md is left out.
+// Each scenario passes as it is, and fails if one rule of src/cluster/forming/README.md#replica-groups is
+// left out.
 struct GroupScenario {
   const char* name;
   void (*script)(GroupStage& stage);

@@ -1,5 +1,5 @@
 // A replica group, or the standalone servers that become one, with writers and the rules of
-// docs/internals/group-membership.md.
+// src/cluster/forming/README.md#replica-groups.
 #pragma once
 
 #include <functional>

@@ -1,5 +1,5 @@
 // Scripted slot migrations. Scenario n provokes the failure that handover rule n + 1 of
-// docs/internals/slot-migration.md prevents. Each must pass, and must fail when its rule is left out.
+// src/cluster/node/migration/README.md prevents. Each must pass, and must fail when its rule is left out.
 #pragma once
 
 #include "runs/sync_scenarios.h"

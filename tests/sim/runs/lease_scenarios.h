@@ -1,5 +1,5 @@
 // Scripted runs in which clients keep reading at a primary that is being replaced. Each must pass as it is,
-// and show a stale read when a rule of docs/internals/read-lease.md is left out.
+// and show a stale read when a rule of src/cluster/node/sync/README.md#the-read-lease is left out.
 #pragma once
 
 #include "runs/sync_scenarios.h"

@@ -1,5 +1,5 @@
 // Runs that test when a synchronous shard keeps or removes a member: under packet loss, with silent links,
-// after restarts, and when a node deletes keys (docs/internals/sick-hosts.md).
+// after restarts, and when a node deletes keys (src/cluster/node/sync/README.md#sick-hosts).
 #pragma once
 
 #include "runs/seed_run.h"

@@ -1,5 +1,5 @@
-// Scripted restarts of a synchronous shard, for the waits in docs/internals/recovery.md. seal_scenarios.h has
-// those with proof, and the stories named recovery_* have the asynchronous ones.
+// Scripted restarts of a synchronous shard, for the waits in src/replication/README.md#restart-recovery.
+// seal_scenarios.h has those with proof, and the stories named recovery_* have the asynchronous ones.
 #pragma once
 
 #include "runs/sync_scenarios.h"

@@ -1,5 +1,5 @@
 // Runs in which the pods of a cache are replaced by empty ones with the same names
-// (docs/internals/node-replacement.md).
+// (src/cluster/node/placement/README.md#replacing-the-nodes-of-a-cache).
 #pragma once
 
 #include <span>

@@ -1,5 +1,5 @@
-// Scripted runs and random settings for the seal (docs/internals/seal.md) and for clean stops with
-// synchronous replication.
+// Scripted runs and random settings for the seal (src/cluster/node/sync/README.md#the-seal) and for clean
+// stops with synchronous replication.
 #pragma once
 
 #include "runs/sync_scenarios.h"

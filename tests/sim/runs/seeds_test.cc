@@ -77,7 +77,7 @@ TEST(SplitSeeds, APrimaryThatHandsOverVotesForNobodyElse) {
     ASSERT_TRUE(sim.run_until([&] { return heir.topology().self().config_epoch > before; }, seconds{2},
                               microseconds{200}));
     sim.cut_apart({HostId{1}, HostId{5}});
-    // A primary that keeps running after its pause is a documented exception (docs/internals/cluster.md).
+    // A primary that keeps running after its pause is a documented exception (src/cluster/README.md).
     const Host& stopping = sim.host(HostId{2});
     ASSERT_TRUE(sim.run_until([&] { return !stopping.is_up() || !stopping.node().is_yielding(); }, seconds{6},
                               kStep));

@@ -1,4 +1,4 @@
-// Each scenario provokes the failure that one rule of docs/internals/settings-record.md prevents.
+// Each scenario provokes the failure that one rule of src/cluster/settings/README.md prevents.
 #include <algorithm>
 
 #include "settings_run.h"

@@ -1,5 +1,5 @@
 // Runs in which a host of a synchronous cluster is sick, but still answers on the cluster bus
-// (docs/internals/sick-hosts.md).
+// (src/cluster/node/sync/README.md#sick-hosts).
 #pragma once
 
 #include "runs/seed_run.h"

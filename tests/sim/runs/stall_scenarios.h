@@ -1,5 +1,5 @@
 // Runs that test how long a synchronous primary waits for a member that is stalled, or only seems to be
-// (docs/internals/sync-replication.md).
+// (src/cluster/node/sync/README.md).
 #pragma once
 
 #include "runs/sync_scenarios.h"

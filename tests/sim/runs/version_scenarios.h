@@ -1,5 +1,5 @@
-// Scripted runs for the rules of docs/internals/dataset-versions.md. Each must pass as it is, and fail if its
-// rule is left out.
+// Scripted runs for the rules of src/replication/README.md#dataset-versions. Each must pass as it is, and
+// fail if its rule is left out.
 #pragma once
 
 #include <optional>
@@ -15,7 +15,7 @@ struct VersionStage;
 struct VersionScenario {
   const char* name;
   void (*script)(VersionStage& stage);
-  bool PlantedBugs::*omission;
+  bool PlantedBugs::* omission;
   const char* symptom;  // A part of the violation that the omission causes.
 
   // Returns the violation, if there is one.

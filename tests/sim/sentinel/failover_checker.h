@@ -1,4 +1,4 @@
-// Checks every election and promotion against the invariants in docs/internals/sentinel.md. An apparent
+// Checks every election and promotion against the invariants in src/sentinel/README.md. An apparent
 // violation passes only if the simulated faults match one of the exceptions on that page, and is counted.
 #pragma once
 

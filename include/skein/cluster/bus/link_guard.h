@@ -2,7 +2,7 @@
 //
 // Each side sends one challenge with a nonce. The other side then signs every packet with an HMAC over both
 // nonces, which side opened the link, the packet's sequence number and its bytes. Packets therefore cannot be
-// forged, replayed, omitted or reordered, and no clock is needed. docs/internals/encryption.md describes the
+// forged, replayed, omitted or reordered, and no clock is needed. src/cluster/bus/README.md describes the
 // format.
 //
 // A peer is challenged only if it has shown that it supports challenges, or if its unsigned packets would be

@@ -1,6 +1,6 @@
 // The packet in which Skein nodes send each other Pub/Sub messages. It replaces the 2,256-byte header of each
 // PUBLISH packet with 21 bytes for all messages of an event loop iteration. It names no sender, because it is
-// sent only on a link whose ends know each other. docs/internals/cluster.md describes the format.
+// sent only on a link whose ends know each other. src/cluster/README.md describes the format.
 #pragma once
 
 #include <optional>

@@ -1,5 +1,5 @@
 // Decides how servers that already have data or roles become a replica group. Rule numbers refer to
-// docs/internals/group-membership.md.
+// src/cluster/forming/README.md#replica-groups.
 //
 // A plan for empty nodes stays valid, so Paxos can complete it at any later time. An adoption can become
 // invalid, for example when a Sentinel promotes a replica. Its primary therefore either commits or aborts it.

@@ -1,4 +1,4 @@
-// The protocol of the settings record on one node; see docs/internals/settings-record.md. It does no I/O.
+// The protocol of the settings record on one node; see src/cluster/settings/README.md. It does no I/O.
 //
 // After any input, the owner calls advance(), sends the messages of peers(), saves and applies what store()
 // asks for, validates wanted_edit(), and answers the outcomes of requests().

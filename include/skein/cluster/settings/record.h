@@ -1,4 +1,4 @@
-// The settings record, its messages and its file. docs/internals/settings-record.md describes the protocol.
+// The settings record, its messages and its file. src/cluster/settings/README.md describes the protocol.
 #pragma once
 
 #include <cstdint>

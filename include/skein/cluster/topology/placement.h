@@ -14,7 +14,7 @@ struct Location {
   friend bool operator==(const Location&, const Location&) = default;
 };
 
-// A node announces this in its heartbeats. See docs/internals/placement.md.
+// A node announces this in its heartbeats. See src/cluster/node/placement/README.md.
 struct ExchangeStatus {
   // The values are sent on the bus.
   enum class State : std::uint8_t {
@@ -31,7 +31,7 @@ struct ExchangeStatus {
   friend bool operator==(const ExchangeStatus&, const ExchangeStatus&) = default;
 };
 
-// A node announces this in its heartbeats. See docs/internals/successors.md.
+// A node announces this in its heartbeats. See src/replication/README.md#checking-successors.
 struct Fitness {
   Obstacle obstacle = Obstacle::kNone;  // As the sender's primary has last reported it.
   bool would_not_restart = false;

@@ -1,5 +1,5 @@
 // The rule for placing the copies of a shard, which cluster formation, CLUSTER REBALANCE, --resize, replica
-// migration and the exchange of replicas share. docs/internals/placement.md describes it.
+// migration and the exchange of replicas share. src/cluster/node/placement/README.md describes it.
 //
 // The templates take a range of nodes of any type, and a projection that returns a node's Location.
 #pragma once

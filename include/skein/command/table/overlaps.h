@@ -2,7 +2,7 @@
 // configuration that restricts the older command by name, with `rename-command` or an ACL rule, may predate
 // the newer one.
 //
-// docs/reference/users.md lists the same pairs for users.
+// docs/reference/access.md#acl-users lists the same pairs for users.
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // The packed form of a JSON value: a header with its form and its size in bytes, followed by the payload.
-// It exists only in memory and is trusted. See docs/internals/json.md.
+// It exists only in memory and is trusted. See src/modules/json/README.md.
 #pragma once
 
 #include <array>

@@ -1,4 +1,4 @@
-// The syntax of JSON paths, in Redis 8.8's dialect. See docs/reference/json.md.
+// The syntax of JSON paths, in Redis 8.8's dialect. See docs/reference/modules.md#json.
 #pragma once
 
 #include <algorithm>

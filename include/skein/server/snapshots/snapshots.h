@@ -1,7 +1,7 @@
 // Snapshots of the data set: SAVE, BGSAVE, save points, and the snapshot a full sync sends.
 //
-// At most one runs in the background (docs/internals/snapshots.md). The format of a snapshot is left to
-// `persist`.
+// At most one runs in the background (src/persist/README.md#background-snapshots). The format of a snapshot
+// is left to `persist`.
 #pragma once
 
 #include <bitset>

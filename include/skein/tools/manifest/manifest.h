@@ -1,4 +1,5 @@
-// Encodes and parses the list of a backup's files, without I/O. docs/reference/backup.md gives the format.
+// Encodes and parses the list of a backup's files, without I/O. docs/reference/tools.md#backup-and-restore
+// gives the format.
 #pragma once
 
 #include <cstdint>

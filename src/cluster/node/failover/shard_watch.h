@@ -1,6 +1,6 @@
 // Exchanges with the other nodes what only their servers know: who rewrites its AOF, and who is fit to take
-// over or to restart (docs/internals/successors.md). It also tells the server which nodes of its shard are
-// absent.
+// over or to restart (src/replication/README.md#checking-successors). It also tells the server which nodes of
+// its shard are absent.
 #pragma once
 
 #include <deque>

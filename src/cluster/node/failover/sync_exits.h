@@ -1,6 +1,6 @@
 // Ends the waits of an automatic shard whose record can no longer be changed by consensus. It replaces the
 // record with one that turns synchronous replication off (rule A3), or with a new series (rule A5). The rules
-// are in docs/internals/sync-by-default.md.
+// are in src/cluster/node/sync/README.md#the-default-mode.
 #pragma once
 
 #include <cstdint>

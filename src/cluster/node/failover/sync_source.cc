@@ -13,7 +13,7 @@
 namespace skein::member {
 
 // Returns the token that identifies this replica's synchronous replication link to `source`. A failover
-// changes the token, which makes this replica reconnect (rule 9 in docs/internals/sync-replication.md). The
+// changes the token, which makes this replica reconnect (rule 9 in src/cluster/node/sync/README.md). The
 // old token is kept until the new primary owns the slots. That is safe, because this replica has acknowledged
 // nothing to the new primary yet.
 SyncToken SyncSource::token_for(const NodeId& source) const {

@@ -3,7 +3,7 @@
 namespace skein::member {
 
 // State that belongs to the cluster ends here, and state that belongs to the node ID, such as votes, ends
-// only with that ID. docs/reference/stored-files.md lists the result for every file.
+// only with that ID. docs/reference/files.md#stored-files lists the result for every file.
 void Departure::leave_cluster(Kind kind) {
   const bool hard = kind != Kind::kSoftReset;
   const bool was_replica = self().is_replica();

@@ -1,5 +1,5 @@
 // The steps of formation that only a replica group takes. The decisions are in cluster/forming/adoption.h,
-// and rule numbers refer to docs/internals/group-membership.md.
+// and rule numbers refer to src/cluster/forming/README.md#replica-groups.
 #include <algorithm>
 #include <utility>
 

@@ -1,5 +1,6 @@
 // The decisions of `cluster-replace-by-hostname`: which nodes are present or replaced, and which one repairs
-// a shard. NodeReplacement applies them. Rule numbers refer to docs/internals/node-replacement.md.
+// a shard. NodeReplacement applies them. Rule numbers refer to
+// src/cluster/node/placement/README.md#replacing-the-nodes-of-a-cache.
 #pragma once
 
 #include "members/seeds.h"

@@ -1,6 +1,6 @@
 // Moves the ownership of migrated slots with a two-phase commit that the target decides. All progress is
 // recorded in the saved and replicated migration state (the marks), so a promoted or restarted primary
-// continues with the same code. The rule numbers in comments refer to docs/internals/slot-migration.md.
+// continues with the same code. The rule numbers in comments refer to src/cluster/node/migration/README.md.
 #pragma once
 
 #include <skein/cluster/node/migration/migrator.h>

@@ -1,5 +1,5 @@
 // Implements `cluster-replace-by-hostname`, with which a cache heals itself when its nodes come back without
-// their files. Rule numbers refer to docs/internals/node-replacement.md.
+// their files. Rule numbers refer to src/cluster/node/placement/README.md#replacing-the-nodes-of-a-cache.
 #pragma once
 
 #include <deque>

@@ -1,7 +1,7 @@
 // Implements `cluster-replica-exchange`: replicas change shards until no shard is on one host.
 //
 // Every node computes the same next move (rules/exchange_plan.h). A replica moves only if its primary has
-// released it. Rule numbers refer to docs/internals/placement.md.
+// released it. Rule numbers refer to src/cluster/node/placement/README.md.
 #pragma once
 
 #include <optional>

@@ -1,6 +1,6 @@
 // Runs Recovery on a restarted primary with asynchronous replication. The primary refuses clients and syncs
 // while it collects its replicas' reports, and hands over if one of them has newer data.
-// See docs/internals/recovery.md.
+// See src/replication/README.md#restart-recovery.
 #pragma once
 
 #include <map>

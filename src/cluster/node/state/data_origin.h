@@ -1,5 +1,5 @@
 // Remembers where this node's data came from, so that a synchronous shard can rank datasets that have no
-// version (docs/internals/recovery.md).
+// version (src/replication/README.md#restart-recovery).
 #pragma once
 
 #include <skein/base/sync_token.h>

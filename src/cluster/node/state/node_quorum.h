@@ -1,5 +1,5 @@
-// A node's view of `cluster-quorum nodes` (docs/internals/node-quorum.md): which quorum its shard should use,
-// who its acceptors are, and whether it is cut off from them.
+// A node's view of `cluster-quorum nodes` (src/cluster/node/sync/README.md#quorums-of-all-nodes): which
+// quorum its shard should use, who its acceptors are, and whether it is cut off from them.
 #pragma once
 
 #include <map>

@@ -1,6 +1,7 @@
 // With `cluster-quorum nodes`, a primary announces only the slots and the config epoch that its shard record
-// holds (rules 13 to 16 in docs/internals/node-quorum.md). This class keeps the changes that wait for a
-// record. Epochs and Owners request them, InSyncSet proposes them, and Promotion applies them.
+// holds (rules 13 to 16 in src/cluster/node/sync/README.md#quorums-of-all-nodes). This class keeps the
+// changes that wait for a record. Epochs and Owners request them, InSyncSet proposes them, and Promotion
+// applies them.
 #pragma once
 
 #include <array>

@@ -1,4 +1,4 @@
-// Connects the seal (docs/internals/seal.md) to this node's membership in the in-sync set.
+// Connects the seal (src/cluster/node/sync/README.md#the-seal) to this node's membership in the in-sync set.
 #pragma once
 
 #include <skein/cluster/node/shard_record/seal_machine.h>

@@ -1,5 +1,5 @@
 // This node's side of Paxos as an acceptor of shard records. The votes are stored with the records, and are
-// reported only when nodes.conf has them (rule 11 in docs/internals/sync-replication.md).
+// reported only when nodes.conf has them (rule 11 in src/cluster/node/sync/README.md).
 #pragma once
 
 #include <map>

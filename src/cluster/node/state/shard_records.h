@@ -101,7 +101,7 @@ class ShardRecords final : public Part {
   // Drops the records with a claim whose shards have no nodes left to switch them back.
   void drop_unused_claims();
   // Gives this node a new random incarnation number, as a restart does. The node then no longer counts as a
-  // member of any in-sync set (rule 7 in docs/internals/sync-replication.md).
+  // member of any in-sync set (rule 7 in src/cluster/node/sync/README.md).
   void renew_incarnation();
   void join_shard_of_primary();
   [[nodiscard]] std::uint64_t random_number() { return random_.next() | 1; }

@@ -1,6 +1,6 @@
 // Decides whether this node's shard follows the rules of `sync-replication auto`, which of its replicas may
 // join the in-sync set under those rules, and which node keeps it asynchronous. Rules A1 to A6 are in
-// docs/internals/sync-by-default.md.
+// src/cluster/node/sync/README.md#the-default-mode.
 #pragma once
 
 #include <optional>

@@ -1,5 +1,5 @@
 // Decides which generation this node writes in while it is a primary, and which replication IDs count as
-// versions of its shard's data. Rule numbers refer to docs/internals/dataset-versions.md.
+// versions of its shard's data. Rule numbers refer to src/replication/README.md#dataset-versions.
 #pragma once
 
 #include <optional>

@@ -1,6 +1,6 @@
 // Answers other primaries' requests for a read lease (read_lease.h), as a member of their in-sync set or as
 // their acceptor. If this node is promoted, it also makes the node wait until its predecessor's lease is
-// over. Rules L1 to L5 are in docs/internals/read-lease.md.
+// over. Rules L1 to L5 are in src/cluster/node/sync/README.md#the-read-lease.
 #pragma once
 
 #include "state/peer_reports.h"

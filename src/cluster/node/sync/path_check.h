@@ -1,6 +1,7 @@
 // Finds out which side is at fault when a primary's last member on another host stops acknowledging, by
-// asking nodes on a third host (rule H8 in docs/internals/sick-hosts.md). A primary that removed a healthy
-// member would keep the only copy of its new writes on the faulty host. PathProbes is the side that answers.
+// asking nodes on a third host (rule H8 in src/cluster/node/sync/README.md#sick-hosts). A primary that
+// removed a healthy member would keep the only copy of its new writes on the faulty host. PathProbes is the
+// side that answers.
 #pragma once
 
 #include <cstdint>

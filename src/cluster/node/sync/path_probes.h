@@ -1,5 +1,5 @@
 // Compares this node's network paths to two nodes on other hosts, at the request of one of them (rule H8 in
-// docs/internals/sick-hosts.md). PathCheck is the side that asks.
+// src/cluster/node/sync/README.md#sick-hosts). PathCheck is the side that asks.
 //
 // TCP hides a lost packet behind a delay of at least 200 ms. This node therefore pings each of the two nodes
 // again as soon as it has answered, and takes a late answer for a lost packet.

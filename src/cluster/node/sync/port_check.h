@@ -1,5 +1,5 @@
 // Finds out whether this node's client port is blocked, by asking other nodes to connect to it, and does the
-// same for them (rule H3 in docs/internals/sick-hosts.md).
+// same for them (rule H3 in src/cluster/node/sync/README.md#sick-hosts).
 #pragma once
 
 #include "state/member_part.h"

@@ -1,6 +1,6 @@
 // The primary's side of the read lease. A reply that commits nothing, such as that to a GET, does not prove
 // that its sender is still the primary. This class collects that proof, as a time before which no successor
-// has answered a client. Rules L1 to L5 are in docs/internals/read-lease.md.
+// has answered a client. Rules L1 to L5 are in src/cluster/node/sync/README.md#the-read-lease.
 #pragma once
 
 #include <map>

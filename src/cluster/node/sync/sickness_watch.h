@@ -1,5 +1,5 @@
 // Determines this node's sickness, and decides when it should replace a sick primary (rules H1 and H2 in
-// docs/internals/sick-hosts.md).
+// src/cluster/node/sync/README.md#sick-hosts).
 #pragma once
 
 #include "state/decisions.h"

@@ -54,7 +54,7 @@ def back_up_and_restore(trial: Trial, target: Target, cuts_power: bool = False) 
 
 
 def are_shards_ambiguous(trial: Trial) -> bool:
-    """Returns whether slots have moved, and two shards' dumps may not record theirs. See docs/internals/restore.md."""
+    """Returns whether slots have moved, and two shards' dumps may not record theirs. See src/tools/README.md#the-restore-plan."""
     unrecorded = {node.shard for node in trial.topology.data_nodes if node.binary != Program.SKEIN.path}
     return len(unrecorded) > 1 and any(trial.topology.shard_of(tag) != 0 for tag in trial.dataset.moving.tags)
 

@@ -1,4 +1,5 @@
-// Decides after a restart, and at each sync, whose data the shard continues (docs/internals/recovery.md).
+// Decides after a restart, and at each sync, whose data the shard continues
+// (src/replication/README.md#restart-recovery).
 #pragma once
 
 #include <optional>

@@ -1,6 +1,6 @@
 // The interface between the state machine of atomic slot migration and its owner (the server or the
 // simulator), which has the data and the connection between the two primaries (the link). See
-// docs/internals/slot-migration.md.
+// src/cluster/node/migration/README.md.
 //
 // The methods of SlotMigrator only record what has happened. After calling any of them, and after every other
 // input to the ClusterNode, the owner calls ClusterNode::advance_migration until it returns no steps. Each

@@ -1,5 +1,5 @@
 // Decides which of two nodes has the better data for a promotion. Elections, manual failovers, handovers,
-// recovery and DOCTOR's advice all use this rule. See docs/internals/dataset-versions.md.
+// recovery and DOCTOR's advice all use this rule. See src/replication/README.md#dataset-versions.
 #pragma once
 
 #include <compare>

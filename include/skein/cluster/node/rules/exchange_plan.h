@@ -1,5 +1,5 @@
 // Chooses the next replica that changes shards, so that no shard has all its copies on one host or in one
-// zone. docs/internals/placement.md explains why the moves come to an end.
+// zone. src/cluster/node/placement/README.md explains why the moves come to an end.
 #pragma once
 
 #include <cstddef>

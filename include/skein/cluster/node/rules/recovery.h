@@ -1,6 +1,6 @@
 // Decides from which copy of its data a shard continues after a restart, and how long it waits for the other
 // copies. Does no I/O. RestartGuard (asynchronous replication) and Succession (synchronous replication)
-// describe the copies and move the primary role. See docs/internals/recovery.md.
+// describe the copies and move the primary role. See src/replication/README.md#restart-recovery.
 #pragma once
 
 #include <map>

@@ -1,5 +1,5 @@
 // Decides what a node must keep of the data that a full sync or the loss of slots removes. The rule is the
-// same in and outside a cluster. See docs/reference/kept-copies.md.
+// same in and outside a cluster. See docs/reference/files.md#kept-copies.
 #pragma once
 
 #include <cstdint>

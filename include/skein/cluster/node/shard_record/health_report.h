@@ -1,5 +1,5 @@
 // A synchronous node uses this report to tell its peers about its own faults, such as a full disk. Rules
-// H1 to H9 are in docs/internals/sick-hosts.md.
+// H1 to H9 are in src/cluster/node/sync/README.md#sick-hosts.
 #pragma once
 
 #include <cstdint>

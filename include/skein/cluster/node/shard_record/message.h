@@ -60,7 +60,7 @@ struct Request {
   friend bool operator==(const Request&, const Request&) = default;
 };
 
-// A primary's request for a read lease (docs/internals/read-lease.md).
+// A primary's request for a read lease (src/cluster/node/sync/README.md#the-read-lease).
 struct LeaseRequest {
   Term term = 0;
   std::int64_t sent = 0;  // The primary's clock, in nanoseconds. It increases with each request.

@@ -1,6 +1,6 @@
 // The shard record of synchronous replication names a shard's primary and its in-sync set (the nodes that
 // have every acknowledged write). This file also defines the state that a Paxos acceptor keeps for a record.
-// Rule numbers refer to docs/internals/sync-replication.md.
+// Rule numbers refer to src/cluster/node/sync/README.md.
 #pragma once
 
 #include <algorithm>
@@ -91,7 +91,7 @@ struct Record {
   friend bool operator==(const Record&, const Record&) = default;
 };
 
-// How a shard replaces its primary. docs/internals/cluster.md follows a failover in each mode.
+// How a shard replaces its primary. src/cluster/README.md follows a failover in each mode.
 enum class FailoverMode : std::uint8_t {
   kElection,            // Asynchronous replication: the primaries elect a replica, as in Redis.
   kRecordThenElection,  // A shard record chooses the successor, and an election gives it the slots.

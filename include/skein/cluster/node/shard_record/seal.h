@@ -1,5 +1,5 @@
 // A seal lets a restarted member of an in-sync set prove that a dataset has every acknowledged write.
-// See docs/internals/seal.md.
+// See src/cluster/node/sync/README.md#the-seal.
 #pragma once
 
 #include <optional>

@@ -1,5 +1,5 @@
 // Decides when this node writes or erases its seal, and how far it may acknowledge writes meanwhile. It does
-// no I/O. See docs/internals/seal.md.
+// no I/O. See src/cluster/node/sync/README.md#the-seal.
 //
 // Invariant: any seal that a restart could find covers every write that its incarnation has acknowledged.
 #pragma once

@@ -1,6 +1,6 @@
 // Measures how one replica gets on with its primary's stream: how long it has shown no progress, the usual
 // round trip of its link, and how much extra time the writes that it lacks may need. CommitTracker keeps one
-// for each replica. docs/internals/sync-replication.md gives the rules. This code does no I/O.
+// for each replica. src/cluster/node/sync/README.md gives the rules. This code does no I/O.
 #pragma once
 
 #include <optional>

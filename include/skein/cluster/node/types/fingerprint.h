@@ -1,5 +1,5 @@
 // Hashes of a node's users, libraries and safety settings. Heartbeats carry them, so that each node can
-// report differences. docs/internals/settings-record.md explains why they reveal no password.
+// report differences. src/cluster/settings/README.md explains why they reveal no password.
 #pragma once
 
 #include <array>

@@ -1,4 +1,4 @@
-// The relation of a node to its replica group. See docs/internals/group-membership.md.
+// The relation of a node to its replica group. See src/cluster/forming/README.md#replica-groups.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The replicated state of atomic slot migration, and the cluster bus message that reports it.
-// docs/internals/slot-migration.md describes the protocol and both formats.
+// src/cluster/node/migration/README.md describes the protocol and both formats.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,6 @@
-// Enforces the read lease of synchronous replication (docs/internals/read-lease.md): a command that uses the
-// data runs only if this node is known to have been the primary after the command arrived.
+// Enforces the read lease of synchronous replication (src/cluster/node/sync/README.md#the-read-lease): a
+// command that uses the data runs only if this node is known to have been the primary after the command
+// arrived.
 //
 // While the lease is valid, gate::kReadLease is open and costs a command nothing. It also closes once per
 // cluster tick, so that the next command tells the cluster state machine that the lease is still in use.
