@@ -1,7 +1,7 @@
 # This check comes first, because cmake_minimum_required would stop with its own message.
 include(${CMAKE_CURRENT_LIST_DIR}/cmake/SkeinToolchain.cmake)
 cmake_minimum_required(VERSION ${SKEIN_CMAKE_VERSION})
-project(skein VERSION 0.4.0 LANGUAGES CXX)
+project(skein VERSION 0.5.0 LANGUAGES CXX)
 skein_check_compiler()
 
 set(CMAKE_CXX_STANDARD 23)

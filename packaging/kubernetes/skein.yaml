@@ -93,7 +93,7 @@ spec:
                     app.kubernetes.io/name: skein
       containers:
         - name: skein
-          image: "skein:0.4.0"
+          image: "skein:0.5.0"
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
