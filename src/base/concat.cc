@@ -8,9 +8,19 @@
 
 namespace skein {
 
-void append_all(std::string& to, std::initializer_list<TextPiece> pieces) {
-  // The longest number has a sign, 309 digits, a point and 255 decimals.
-  constexpr std::size_t kMaxPiece = 576;
+char* TextPiece::write(char* to) const {
+  switch (kind_) {
+    case Kind::kText: copy_short(to, text_); return to + text_.size();
+    case Kind::kSigned: return to + write_int64(to, signed_);
+    case Kind::kUnsigned: return std::to_chars(to, to + kLongestInteger, unsigned_).ptr;
+    case Kind::kDecimals: break;
+  }
+  return std::to_chars(to, to + kLongestDecimals, decimals_.value, std::chars_format::fixed, decimals_.digits)
+      .ptr;
+}
+
+[[gnu::flatten]] void append_all(std::string& to, std::initializer_list<TextPiece> pieces) {
+  constexpr std::size_t kMaxPiece = TextPiece::kLongestDecimals;
   std::array<char, 2 * kMaxPiece> buffer;
   char* at = buffer.data();
   const auto flush = [&] {
@@ -19,17 +29,8 @@ void append_all(std::string& to, std::initializer_list<TextPiece> pieces) {
   };
   for (const TextPiece& piece : pieces) {
     if (at > buffer.data() + kMaxPiece) flush();
-    if (piece.is_text() && piece.text_.size() <= kMaxPiece) {
-      copy_short(at, piece.text_);
-      at += piece.text_.size();
-    } else if (piece.kind_ == TextPiece::Kind::kUnsigned) {
-      at = std::to_chars(at, at + kMaxPiece, piece.unsigned_).ptr;
-    } else if (piece.kind_ == TextPiece::Kind::kSigned) {
-      at += write_int64(at, piece.signed_);
-    } else if (piece.kind_ == TextPiece::Kind::kDecimals) {
-      at = std::to_chars(at, at + kMaxPiece, piece.decimals_.value, std::chars_format::fixed,
-                         piece.decimals_.digits)
-               .ptr;
+    if (!piece.is_text() || piece.text_.size() <= kMaxPiece) {
+      at = piece.write(at);
     } else {
       flush();
       to.append(piece.text_);

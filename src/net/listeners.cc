@@ -139,7 +139,11 @@ Result<void> Listeners::add_port(std::uint16_t port, std::optional<int> backlog)
       const int descriptor = acceptor->acceptor.native_handle();
       const int on = 1;
       ::setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-      SocketOptions(descriptor).set_mark(mark_);
+      // Accepted sockets inherit these options, which saves five system calls for each connection.
+      const SocketOptions options(descriptor);
+      options.set_mark(mark_);
+      options.set_no_delay(true);
+      options.set_keep_alive(keepalive_);
       if (resolved.is_v6()) ::setsockopt(descriptor, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
       acceptor->acceptor.bind(Protocol::endpoint(endpoint), error);
       if (!backlog && error == asio::error::address_in_use) error.clear();
@@ -199,6 +203,11 @@ Result<void> Listeners::listen_unix(const std::string& path, unsigned permission
   return {};
 }
 
+void Listeners::set_keepalive(std::chrono::seconds interval) {
+  if (std::exchange(keepalive_, interval) == interval) return;
+  for (const auto& each : tcp_) SocketOptions(each->acceptor.native_handle()).set_keep_alive(interval);
+}
+
 void Listeners::close() {
   asio::error_code ignored;
   for (const auto& acceptor : tcp_) {
@@ -219,7 +228,7 @@ namespace {
 // Accepts one connection, or returns nullopt and sets errno. asio's accept would take five more system calls,
 // because it registers the socket with its own epoll set and leaves it blocking.
 template <typename Acceptor>
-std::optional<Accepted> accept_one(Acceptor& acceptor, std::chrono::seconds keepalive) {
+std::optional<Accepted> accept_one(Acceptor& acceptor) {
   Protocol::endpoint remote;
   auto size = static_cast<socklen_t>(remote.capacity());
   const int descriptor = ::accept4(acceptor.acceptor.native_handle(), remote.data(), &size, SOCK_NONBLOCK);
@@ -232,8 +241,6 @@ std::optional<Accepted> accept_one(Acceptor& acceptor, std::chrono::seconds keep
     accepted.local = true;
     accepted.address = accepted.local_address = acceptor.unix_path + ":0";
   } else {
-    accepted.stream.options().set_no_delay(true);
-    accepted.stream.options().set_keep_alive(keepalive);
     accepted.address = endpoint_text(remote);
     accepted.local = is_loopback(remote);
     Protocol::endpoint local = remote;
@@ -251,7 +258,7 @@ void Listeners::accept_next(const std::shared_ptr<Acceptor>& acceptor) {
     if (!error && !acceptor->acceptor.non_blocking()) acceptor->acceptor.non_blocking(true, error);
     const bool is_tls = acceptor->port != 0 && acceptor->port == batch_sizes_.tls_port;
     for (int count = 0; count < (is_tls ? batch_sizes_.tls : batch_sizes_.plain) && !error; ++count) {
-      auto accepted = accept_one(*acceptor, keepalive_);
+      auto accepted = accept_one(*acceptor);
       if (!accepted) {
         // Only the first attempt is known to have a connection waiting.
         if (count == 0 && errno != ECONNABORTED && errno != EPROTO)

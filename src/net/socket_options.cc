@@ -23,10 +23,10 @@ void SocketOptions::set_no_delay(bool on) const {
 }
 
 void SocketOptions::set_keep_alive(seconds idle) const {
+  set_option(descriptor_, SOL_SOCKET, SO_KEEPALIVE, idle.count() > 0 ? 1 : 0);
   if (idle.count() <= 0) return;
   // The longest that the system takes.
   const auto first = static_cast<int>(std::min<std::int64_t>(idle.count(), 32767));
-  set_option(descriptor_, SOL_SOCKET, SO_KEEPALIVE, 1);
   set_option(descriptor_, IPPROTO_TCP, TCP_KEEPIDLE, first);
   set_option(descriptor_, IPPROTO_TCP, TCP_KEEPINTVL, std::max(first / 3, 1));
   set_option(descriptor_, IPPROTO_TCP, TCP_KEEPCNT, 3);

@@ -1,6 +1,9 @@
 #include <skein/stats/info_text.h>
 
 #include <algorithm>
+#include <utility>
+
+#include <skein/base/short_copy.h>
 
 namespace skein {
 
@@ -8,15 +11,33 @@ void InfoText::section(std::string_view title) {
   append_all(text_, {text_.empty() ? "# " : "\r\n# ", title, "\r\n"});
 }
 
-void InfoText::field(const Name& name, const TextPiece& value) {
-  if (metrics_ != nullptr) return;
-  const std::ptrdiff_t start = std::ssize(text_);
-  append_all(text_, {name.text, ":", value, "\r\n"});
-  const auto colon = text_.begin() + start + std::ssize(name.text);
+// A reply has about 200 fields, so this writes directly into the text.
+void InfoText::write_line(const Name& name, std::string_view suffix, const TextPiece& value,
+                          std::string_view unit) {
   const auto is_control = [](char c) { return static_cast<unsigned char>(c) < ' '; };
   const auto breaks_name = [&](char c) { return is_control(c) || c == '#' || c == ':'; };
-  if (!name.is_literal) std::replace_if(text_.begin() + start, colon, breaks_name, '_');
-  if (value.is_text()) std::replace_if(colon, text_.end() - 2, is_control, '_');
+  const std::size_t start = text_.size();
+  const std::size_t most = start + name.text.size() + suffix.size() + value.max_size() + unit.size() + 3;
+  text_.resize_and_overwrite(most, [&](char* text, std::size_t /*size*/) {
+    char* at = text + start;
+    const auto put = [&at](std::string_view part) {
+      copy_short(at, part);
+      at += part.size();
+    };
+    put(name.text);
+    if (!name.is_literal) std::replace_if(text + start, at, breaks_name, '_');
+    put(suffix);
+    put(":");
+    char* const first = std::exchange(at, value.write(at));
+    if (value.is_text()) std::replace_if(first, at, is_control, '_');
+    put(unit);
+    put("\r\n");
+    return static_cast<std::size_t>(at - text);
+  });
+}
+
+[[gnu::flatten]] void InfoText::field(const Name& name, const TextPiece& value) {
+  if (metrics_ == nullptr) write_line(name, {}, value, {});
 }
 
 void InfoText::export_field(const Name& name, double value, const Metric& metric, std::string_view labels) {
@@ -29,22 +50,22 @@ void InfoText::decimals(const Name& name, double value, int digits, const Metric
   field(name, Decimals{value, static_cast<std::uint8_t>(digits)});
 }
 
-void InfoText::human(const Name& name, std::uint64_t value) {
+void InfoText::human(const Name& name, std::uint64_t value, std::string_view suffix) {
   constexpr std::string_view kUnits = "BKMGTPE";
   if (metrics_ != nullptr) return;
-  if (value < 1024) return field(name, concat({value, "B"}));
+  if (value < 1024) return write_line(name, suffix, value, "B");
   auto shown = static_cast<double>(value);
   std::size_t unit = 0;
   for (std::uint64_t rest = value; rest >= 1024 && unit + 1 < kUnits.size(); rest /= 1024) {
     shown /= 1024;
     ++unit;
   }
-  field(name, concat({Decimals{shown, 2}, kUnits.substr(unit, 1)}));
+  write_line(name, suffix, Decimals{shown, 2}, kUnits.substr(unit, 1));
 }
 
 void InfoText::bytes(const Name& name, std::uint64_t value, const Metric& metric) {
   field(name, value, metric);
-  human(concat({name.text, "_human"}), value);
+  human(name, value, "_human");
 }
 
 void InfoText::status(const Name& name, std::string_view word, const Metric& metric,

@@ -28,8 +28,18 @@ class TextPiece {
   TextPiece(Decimals number) : kind_(Kind::kDecimals), decimals_(number) {}
 
   [[nodiscard]] bool is_text() const { return kind_ == Kind::kText; }
+  // Returns an upper bound for the bytes that write() writes.
+  [[nodiscard]] std::size_t max_size() const {
+    return is_text() ? text_.size() : kind_ == Kind::kDecimals ? kLongestDecimals : kLongestInteger;
+  }
+  // Returns the end of the text.
+  char* write(char* to) const;
 
  private:
+  // It has a sign, 309 digits, a point and 255 decimals.
+  static constexpr std::size_t kLongestDecimals = 576;
+  static constexpr std::size_t kLongestInteger = 20;
+
   friend void append_all(std::string& to, std::initializer_list<TextPiece> pieces);
 
   enum class Kind : std::uint8_t { kText, kSigned, kUnsigned, kDecimals };

@@ -54,7 +54,7 @@ class Listeners {
   static Result<void> check_unix(const std::string& path);
 
   // Applied to connections accepted from now on; 0 turns keep-alive off.
-  void set_keepalive(std::chrono::seconds interval) { keepalive_ = interval; }
+  void set_keepalive(std::chrono::seconds interval);
 
   // How many connections one listener accepts before the event loop goes on.
   struct BatchSizes {

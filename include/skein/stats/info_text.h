@@ -24,7 +24,7 @@ class InfoText {
     bool is_literal = false;
   };
 
-  InfoText() { text_.reserve(1000); }
+  InfoText() { text_.reserve(kUsualSize); }
   // Creates an InfoText that exports fields to `metrics` instead of formatting them as INFO lines.
   explicit InfoText(MetricsText& metrics) : metrics_(&metrics) {}
 
@@ -46,7 +46,8 @@ class InfoText {
   void decimals(const Name& name, double value, int digits = 2, const Metric& metric = {});
   // Writes the number of bytes, and a rounded form with a unit as `name`_human.
   void bytes(const Name& name, std::uint64_t value, const Metric& metric = {});
-  void human(const Name& name, std::uint64_t value);
+  // Writes only the rounded form. `suffix` is appended to the name.
+  void human(const Name& name, std::uint64_t value, std::string_view suffix = {});
   // Writes a status field. Its metric is 1 if the value is "ok" or "up", and otherwise 0.
   void status(const Name& name, std::string_view word, const Metric& metric, std::string_view labels = {});
   // Writes a string field. Its metric is always 1, and has the string as its `state` label.
@@ -59,8 +60,10 @@ class InfoText {
   [[nodiscard]] const std::string& text() const { return text_; }
 
  private:
+  void write_line(const Name& name, std::string_view suffix, const TextPiece& value, std::string_view unit);
   void export_field(const Name& name, double value, const Metric& metric, std::string_view labels = {});
 
+  static constexpr std::size_t kUsualSize = 8000;
   std::string text_;
   MetricsText* metrics_ = nullptr;
 };

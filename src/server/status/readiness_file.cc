@@ -4,10 +4,10 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <system_error>
-
-#include <fmt/format.h>
 
 #include <skein/base/system_filter.h>
 
@@ -42,8 +42,16 @@ Result<void> ReadinessFile::create() {
 
 void ReadinessFile::publish(Readiness readiness) {
   if (line_ == nullptr) return;
-  fmt::format_to_n(line_, kReadinessLineSize, "{0:0{2}} {1:{2}}\n", ++counter_, readiness_name(readiness),
-                   kReadinessFieldWidth);
+  // This runs on every tick of an idle server, where fmt's cold code would cost more than all other work
+  // here.
+  std::array<char, kReadinessLineSize> line;
+  line.fill(' ');
+  std::uint64_t rest = ++counter_;
+  for (std::size_t i = kReadinessFieldWidth; i-- > 0; rest /= 10)
+    line[i] = static_cast<char>('0' + rest % 10);
+  readiness_name(readiness).copy(&line[kReadinessFieldWidth + 1], kReadinessFieldWidth);
+  line.back() = '\n';
+  std::ranges::copy(line, line_);
 }
 
 }  // namespace skein

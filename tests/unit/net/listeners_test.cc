@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -20,6 +21,38 @@ rlim_t lowest_free() {
   return static_cast<rlim_t>(descriptor);
 }
 
+int connect_to_loopback(std::uint16_t port) {
+  const int client = ::socket(AF_INET, SOCK_STREAM, 0);
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_port = htons(port);
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  EXPECT_EQ(::connect(client, reinterpret_cast<sockaddr*>(&address), sizeof address), 0);
+  return client;
+}
+
+TEST(Listeners, AnAcceptedSocketHasTheCurrentOptions) {
+  asio::io_context loop;
+  std::optional<Accepted> accepted;
+  Listeners listeners(loop, [&](Accepted one) { accepted = std::move(one); });
+  const std::uint16_t port = free_port();
+  ASSERT_TRUE(listeners.listen_tcp({"127.0.0.1"}, {port}, 16));
+  for (const int idle : {300, 0, 60}) {
+    listeners.set_keepalive(std::chrono::seconds{idle});
+    const int client = connect_to_loopback(port);
+    for (accepted.reset(); !accepted;) loop.run_one();
+    const auto option = [&](int level, int name) {
+      int value = -1;
+      socklen_t size = sizeof value;
+      ::getsockopt(accepted->stream.shown_number(), level, name, &value, &size);
+      return value;
+    };
+    EXPECT_EQ(option(IPPROTO_TCP, TCP_NODELAY), 1);
+    EXPECT_EQ(option(SOL_SOCKET, SO_KEEPALIVE) == 1 ? option(IPPROTO_TCP, TCP_KEEPIDLE) : 0, idle);
+    ::close(client);
+  }
+}
+
 TEST(Listeners, OutOfDescriptorsIsToldAndGoesOnWhenThereAreSome) {
   asio::io_context loop;
   int accepted = 0;
@@ -33,12 +66,7 @@ TEST(Listeners, OutOfDescriptorsIsToldAndGoesOnWhenThereAreSome) {
       });
   const std::uint16_t port = free_port();
   ASSERT_TRUE(listeners.listen_tcp({"127.0.0.1"}, {port}, 16));
-  const int client = ::socket(AF_INET, SOCK_STREAM, 0);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  ASSERT_EQ(::connect(client, reinterpret_cast<sockaddr*>(&address), sizeof address), 0);
+  const int client = connect_to_loopback(port);
 
   rlimit before{};
   ::getrlimit(RLIMIT_NOFILE, &before);

@@ -120,7 +120,7 @@ NodeIndex SyncPolicy::find_unanswered_node() const {
   NodeIndex found = kNoNode;
   topology_.for_each_node([&](NodeIndex index, const Node& node) {
     const bool is_replica = node.primary == kSelf;
-    if (index == kSelf || node.has_failed() || (!is_replica && !node.is_voter())) return;
+    if (!found.is_none() || index == kSelf || node.has_failed() || (!is_replica && !node.is_voter())) return;
     if (is_replica && find_unsuitability(index)) return;
     if (!peer(index).status || (is_replica && peer(index).automatic.is_streaming && !is_near(index)))
       found = index;
