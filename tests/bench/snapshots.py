@@ -5,7 +5,8 @@
   snapshots.py cache queue --peers valkey-server   some datasets, also on other servers
 
 A stall is CPU time of the main thread in one iteration of its event loop. Extra memory is the rise of the peak resident size,
-plus what a forked child has copied, as a share of the resident size before the save.
+plus what a forked child has copied, as a share of the resident size before the save. The save starts when the dataset has stopped growing,
+because the first writes to a freshly loaded sorted set split its full nodes.
 """
 
 import argparse
@@ -71,15 +72,32 @@ def time_save(server: Any) -> tuple[float, float]:
     return took, (count_commands(server) - commands) / took
 
 
+def take_stall(server: Any) -> float:
+    """Returns the longest stall since the previous call, in milliseconds."""
+    with (server.folder / "stall").open("r+b", buffering=0) as file:
+        nanoseconds = int.from_bytes(file.read(8), "little")
+        file.seek(0)
+        file.write(bytes(8))
+    return round(nanoseconds / 1e6, 1)
+
+
+def wait_steady(server: Any) -> float:
+    """Waits for two seconds in which used_memory grows by less than 0.5 %, and returns their commands per second."""
+    while True:
+        take_stall(server)
+        begun, commands, used = time.monotonic(), count_commands(server), int(server.info("memory")["used_memory"])
+        time.sleep(2)
+        if int(server.info("memory")["used_memory"]) < used * 1.005:
+            return (count_commands(server) - commands) / (time.monotonic() - begun)
+
+
 def measure_under_load(server: Any, *load: object) -> dict[str, float]:
     before = count_commands(server)
     with start_load(server, "-t", PATIENCE, *load) as writer:
         try:
             wait_until(lambda: count_commands(server) > before + 50_000, PATIENCE)
-            begun, commands = time.monotonic(), count_commands(server)
-            time.sleep(2)
-            normal = (count_commands(server) - commands) / (time.monotonic() - begun)
-            (server.folder / "stall").open("r+b", buffering=0).write(bytes(8))
+            normal = wait_steady(server)
+            stall_before = take_stall(server)
             pathlib.Path(f"/proc/{server.pid}/clear_refs").write_text("5")  # Resets the peak.
             resident = peak_bytes(server)
             took, during = time_save(server)
@@ -87,7 +105,7 @@ def measure_under_load(server: Any, *load: object) -> dict[str, float]:
             copied = int(info["rdb_last_cow_size"]) if float(info["used_cpu_user_children"]) > 0 else 0
             return {"seconds": round(took, 2), "throughput": round(during / normal, 2), "per second": round(during),
                     "extra memory": round((peak_bytes(server) - resident + copied) / resident, 3),
-                    "stall ms": round(int.from_bytes((server.folder / "stall").read_bytes(), "little") / 1e6, 1),
+                    "stall ms": take_stall(server), "stall ms before": stall_before,
                     "file MB": (server.folder / "dump.rdb").stat().st_size // 10**6}
         finally:
             writer.kill()
