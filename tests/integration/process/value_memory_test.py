@@ -2,6 +2,8 @@
 """Tests the memory that values and tracked keys take. tests/bench/type_memory.py compares it with other servers."""
 
 import os
+import pathlib
+import re
 import sys
 import unittest
 
@@ -27,6 +29,29 @@ class ValueMemory(unittest.TestCase):
         self.client.ask("DEBUG", "POPULATE", 5000, "key", 17000)
         self.client.ask("DEBUG", "MALLCTL", "epoch", 1)
         self.assertLess(self.client.ask("DEBUG", "MALLCTL", "stats.active"), 1.1 * self.used_memory())
+
+    def test_huge_pages_are_requested_only_with_disable_thp_no(self):
+        if self.server.is_sanitized():
+            self.skipTest("the sanitizer allocates")
+
+        def requested_megabytes(server):
+            server.ask("DEBUG", "POPULATE", 50_000, "key", 1000)
+            mappings = re.findall(r"(?s)\nSize: +(\d+).*?VmFlags:([^\n]*)", pathlib.Path(f"/proc/{server.pid}/smaps").read_text())
+            return sum(int(size) for size, flags in mappings if " hg" in flags) // 1024
+
+        self.assertEqual(0, requested_megabytes(self.server))
+        with Server(enable_debug_command="yes", disable_thp="no") as server:
+            self.assertEqual(pathlib.Path("/sys/kernel/mm/transparent_hugepage").exists(), requested_megabytes(server) > 40)
+
+    def test_common_field_names_are_shared_but_not_dumped(self):
+        fields = [word for number in range(10) for word in (f"a-common-field-name-{number}", number)]
+        for key in range(100, 200):
+            self.client.ask("HSET", key, *fields)
+        self.assertLess(self.usage(199), self.usage(100) / 3)
+        self.assertEqual(self.client.ask("DUMP", 100), self.client.ask("DUMP", 199))
+        self.client.ask("DEBUG", "RELOAD")
+        self.assertEqual(self.usage(199), self.usage(100))
+        self.assertEqual(request_bytes(*fields), self.client.request("HGETALL", 100))
 
     def test_a_shorter_string_frees_memory(self):
         for before, after in ((4000, 2100), (200, 110), (30000, 17000)):
