@@ -91,7 +91,7 @@ class NameCandidates {
     std::uint16_t last_key = 0;
     std::uint16_t keys = 0;
   };
-  std::array<std::atomic<Candidate>, 2048> slots_;
+  std::array<std::atomic<Candidate>, 2 * kMaxFieldNames> slots_;
 };
 
 constinit NameIndex name_index;
@@ -167,7 +167,9 @@ bool has_numeric_name(const Listpack& plain) {
     const Element name = read_element(element);
     if (name.is_number) return {};
     const char* const value = element + size_at(element);
-    if (const int id = use_field_name(name.text, key); id != kNoFieldName) {
+    // Decoding would not restore a header that is longer than necessary.
+    const bool is_usual = static_cast<std::size_t>(value - element) == name.text.size() + 2;
+    if (const int id = is_usual ? use_field_name(name.text, key) : kNoFieldName; id != kNoFieldName) {
       to = write_element(copy_bytes(copied, element, to), std::int64_t{id});
       copied = value;
     }

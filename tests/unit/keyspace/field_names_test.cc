@@ -103,6 +103,13 @@ TEST(FieldNames, ALoadedHashIsCodedUnlessItHasANumericName) {
   }
 }
 
+TEST(FieldNames, ALoadedNameWithALongHeaderKeepsItsBytes) {
+  make_common("xyz");
+  const std::string plain = packed::make_listpack("\xe0\x03xyz\x05\x81v\x02", 2);
+  std::string storage;
+  EXPECT_EQ(plain_listpack(*OwnedEntry(create_hash("key", plain, std::nullopt, {})), storage), plain);
+}
+
 TEST(FieldNames, ANameOfOneKeyAndALongNameStayOut) {
   for (int i = 0; i < 1000; ++i) ASSERT_EQ(packed::use_field_name("private", "key"), packed::kNoFieldName);
   EXPECT_NE(make_common(std::string(packed::kLongestFieldName, 'n')), packed::kNoFieldName);
