@@ -316,9 +316,13 @@ Entry* Entry::copy_as(const Entry& from, std::string_view key) {
 
 Entry* Entry::move_value(Entry* entry, const Shape& shape, std::string_view key,
                          std::optional<UnixMillis> expiry) {
-  Entry* const fresh = allocate_keyed(shape, key, expiry);
+  // With another header, a long embedded value may take less memory in its own allocation.
+  const bool is_placed_again = shape.storage == Storage::kLongEmbedded;
+  Scratch unused;
+  Entry* const fresh = is_placed_again ? create(key, entry->encoding(), entry->bytes(unused), expiry)
+                                       : allocate_keyed(shape, key, expiry);
   fresh->resemble(*entry);
-  std::memcpy(fresh->value_area(), entry->value_area(), shape.value_bytes());
+  if (!is_placed_again) std::memcpy(fresh->value_area(), entry->value_area(), shape.value_bytes());
   if (entry->has_frozen_string()) fresh->adopt_frozen_string();
   release(entry, entry->allocated());
   return fresh;

@@ -48,7 +48,7 @@ class ChangeRecorder final : private ChangeObserver, private KeyListener {
     for (const auto& [key, value] : after) {
       if (value == before_[key]) continue;
       ++changed;
-      if (are_databases_replaced_) continue;
+      if (replaced_.contains(key.first) || replaced_.contains(-1)) continue;
       EXPECT_TRUE(announced_.contains(key)) << key.second << " has changed without the guard";
       EXPECT_TRUE(reported_.contains(key)) << key.second << " has changed without an event";
     }
@@ -78,14 +78,15 @@ class ChangeRecorder final : private ChangeObserver, private KeyListener {
         << key.bytes << " has changed before the guard";
   }
   void on_changed(const KeyChange& change) override { reported_.emplace(change.db, change.key.bytes); }
-  void on_flushed(int /*db*/) override { are_databases_replaced_ = true; }
-  void on_databases_swapped() override { are_databases_replaced_ = true; }
+  void on_flushed(int db) override { replaced_.insert(db); }
+  // The examples swap only these two.
+  void on_databases_swapped() override { replaced_.insert({0, 1}); }
 
   Keyspace& keyspace_;
   Contents before_;
   std::set<Key> announced_;
   std::set<Key> reported_;
-  bool are_databases_replaced_ = false;
+  std::set<int> replaced_;  // -1 stands for all databases.
 };
 
 // With `is_large`, collections use the encodings of large values.
