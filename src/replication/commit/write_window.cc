@@ -4,27 +4,31 @@
 
 namespace skein {
 
-void WriteWindow::update(const CommitProgress& progress, std::uint64_t changes, nanoseconds round_trip,
-                         MonoTime now) {
+void WriteWindow::update(const CommitProgress& progress, ReplOffset replicated, std::uint64_t changes,
+                         nanoseconds round_trip, MonoTime now) {
   if (start_.offset == kBeforeAllOffsets) {
     const ReplOffset first = progress.committed == kBeforeAllOffsets ? progress.end : progress.committed;
     start_ = period_start_ = {first, changes, now};
   }
+  replicated_ = replicated;
   add_sample({progress.end, changes, now});
   advance_start(progress.committed);
   if (uncommitted_.empty()) start_.changes = changes;
   const nanoseconds max_age = kMaxAge + round_trip;
   measure_rate(max_age, now);
 
-  const bool is_old = age(now) > max_age;
+  const bool is_old = members_lag(now) > max_age;
   const bool has_many_keys = changes - start_.changes > kMaxChangedKeys;
   const std::int64_t recent_bytes = std::max(last_period_bytes_, start_.offset - period_start_.offset);
   const std::int64_t size = std::clamp(2 * recent_bytes, kMinBytes, kMaxBytes);
   limit_ = start_.offset + (is_old || has_many_keys ? 0 : size);
 }
 
-nanoseconds WriteWindow::age(MonoTime now) const {
-  return uncommitted_.empty() ? nanoseconds{0} : now - uncommitted_.front().time;
+nanoseconds WriteWindow::members_lag(MonoTime now) const {
+  const auto lacked = std::ranges::partition_point(uncommitted_, [&](const Sample& each) {
+    return each.offset <= replicated_;
+  });
+  return lacked == uncommitted_.end() ? nanoseconds{0} : now - lacked->time;
 }
 
 void WriteWindow::add_sample(const Sample& end) {

@@ -41,7 +41,7 @@ class WindowModel {
     }
     while (!recent_keys_.empty() && recent_keys_.front().first <= committed_) recent_keys_.pop_front();
     keys_.commit(committed_);
-    window_.update({committed_, end_}, keys_.changes(), scenario_.round_trip, now_);
+    window_.update({committed_, end_}, committed_, keys_.changes(), scenario_.round_trip, now_);
   }
 
   [[nodiscard]] nanoseconds longest_wait() const { return longest_wait_; }

@@ -3,9 +3,9 @@
 //
 // The window is a single offset. A client whose last addition to the stream lies beyond it may not add more.
 // Each client can thus make one write of any size, and a pipeline slows to the pace of the slowest member.
-// The window ends at the commit offset while the uncommitted writes are too old or have changed too many
-// keys. Otherwise its size follows the recent commit rate, because a fast primary could fill a slow link for
-// many seconds before its first write has become old.
+// The window ends at the commit offset while a member lacks a write for too long, or the uncommitted writes
+// have changed too many keys. Otherwise its size follows the recent commit rate, because a fast primary could
+// fill a slow link for many seconds before its first write has become old.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ namespace skein {
 
 class WriteWindow {
  public:
-  // The oldest uncommitted write may be this old, plus a round trip.
+  // The oldest write that a member lacks may be this old, plus a round trip.
   static constexpr milliseconds kMaxAge{100};
   // With this many changed keys, about 3 % of all other keys count as uncommitted too (see UncommittedKeys).
   static constexpr std::uint64_t kMaxChangedKeys = 16384;
@@ -26,15 +26,18 @@ class WriteWindow {
   static constexpr std::int64_t kMaxBytes = std::int64_t{16} << 20;
 
   // Call it after each event loop iteration and at each cluster tick. `changes` is the total of
-  // UncommittedKeys::changes, and `round_trip` the usual round trip of the most distant member.
-  void update(const CommitProgress& progress, std::uint64_t changes, nanoseconds round_trip, MonoTime now);
+  // UncommittedKeys::changes, and `round_trip` the usual round trip of the most distant member. All members
+  // have the stream up to `replicated`.
+  void update(const CommitProgress& progress, ReplOffset replicated, std::uint64_t changes,
+              nanoseconds round_trip, MonoTime now);
 
   [[nodiscard]] ReplOffset limit() const { return limit_; }
   // Returns the offset at which the uncommitted writes begin. Data that the primary has inherited from before
   // the first update is not among them.
   [[nodiscard]] ReplOffset start() const { return start_.offset; }
-  // Returns how long the oldest uncommitted write has waited.
-  [[nodiscard]] nanoseconds age(MonoTime now) const;
+  // Returns the age of the oldest write that a member lacks. A write that waits only for the primary's own
+  // disk does not count, because a pipeline would then advance by one write per fsync.
+  [[nodiscard]] nanoseconds members_lag(MonoTime now) const;
 
  private:
   // The end of the stream at some time, and the total number of key changes up to there.
@@ -51,6 +54,7 @@ class WriteWindow {
   void measure_rate(nanoseconds period, MonoTime now);
 
   std::deque<Sample> uncommitted_;
+  ReplOffset replicated_ = kBeforeAllOffsets;
   Sample start_;
   Sample period_start_;  // This is `start_` as it was when the current measurement of the rate began.
   std::int64_t last_period_bytes_ = 0;

@@ -81,6 +81,7 @@ void CommitTracker::update(std::span<const ReplicaAck> links, ReplOffset end, Re
     replica.pace.update(replica.acknowledged, previous_end, end, now);
     replica.pace.on_executed(executed, now - executed - replica.goal_since, end > replica.goal);
   }
+  replicated_ = common;
   common = std::min(common, std::optional(sealed));
   if (common < inherited_ || common <= committed_) return;
   committed_ = common;

@@ -36,8 +36,9 @@ CommitState InSyncSet::commit(std::span<const ReplicaAck> links, std::optional<R
   const bool lacks = lacks_replicas();
   if (is_serving() && end) tracker_.update(links, *end, uses_.seal.machine().limit(), executed, now);
   const insync::Record* newest = uses_.records.newest();
-  return {uses_.records.is_synchronous(), newest == nullptr ? 0 : newest->term, tracker_.committed(), lacks,
-          tracker_.round_trip()};
+  return {uses_.records.is_synchronous(), newest == nullptr ? 0 : newest->term,
+          tracker_.committed(),           lacks,
+          tracker_.round_trip(),          tracker_.replicated()};
 }
 
 bool InSyncSet::refuses_clients(MonoTime now) const {

@@ -29,7 +29,8 @@ void SyncCommit::update(MonoTime now, nanoseconds executed) {
 }
 
 void SyncCommit::update_window(MonoTime now) {
-  window_.update(progress_at(parts_.stream.end()), reads_.changes(), state().round_trip, now);
+  window_.update(progress_at(parts_.stream.end()), state().replicated.value_or(kBeforeAllOffsets),
+                 reads_.changes(), state().round_trip, now);
   gate_.set_write_limit(has_window() ? window_.limit() : kAllOffsets);
   if (!gate_.held().empty(Commit::kWindow)) report_slow_commits(now);
 }
@@ -43,9 +44,9 @@ std::size_t SyncCommit::bytes_in_window() const {
 
 // The window is also full while a bulk load gains speed, which is not worth a log line.
 void SyncCommit::report_slow_commits(MonoTime now) {
-  if (window_.limit() != window_.start() || window_.age(now) < WriteWindow::kMaxAge) return;
+  if (window_.limit() != window_.start() || window_.members_lag(now) < WriteWindow::kMaxAge) return;
   throttled_at_ = now;
-  throttling_lag_ = std::chrono::duration_cast<milliseconds>(window_.age(now));
+  throttling_lag_ = std::chrono::duration_cast<milliseconds>(window_.members_lag(now));
   if (now < next_slow_report_) return;
   next_slow_report_ = now + std::chrono::minutes{1};
   parts_.log.notice(fmt::format(

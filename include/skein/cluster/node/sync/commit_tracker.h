@@ -33,6 +33,8 @@ class CommitTracker {
   // Returns the commit offset, or nullopt until the awaited replicas have all the data that this node had
   // when it became the primary (rule 2).
   [[nodiscard]] std::optional<ReplOffset> committed() const { return committed_; }
+  // Returns the offset that all awaited replicas have acknowledged, whether or not it is sealed.
+  [[nodiscard]] std::optional<ReplOffset> replicated() const { return replicated_; }
   [[nodiscard]] bool is_all_committed() const { return committed_ == end_; }
   // Returns the largest usual round trip of the awaited replicas.
   [[nodiscard]] nanoseconds round_trip() const;
@@ -86,6 +88,7 @@ class CommitTracker {
   std::vector<Replica> replicas_;
   std::vector<Incarnation> live_links_;
   std::optional<ReplOffset> inherited_;
+  std::optional<ReplOffset> replicated_;
   std::optional<ReplOffset> committed_;
   ReplOffset end_;
   MonoTime updated_{};
