@@ -29,7 +29,8 @@ from testbed.tls import usual  # noqa: E402
 
 MODULES = {"builtin_modules": ["json", "bloom"]}
 # CHANGELOG.md has an upgrade step for each of these.
-REMOVED = {"kSyncLeaseUnsupported", "kContainerMemory", *((name, "default", old) for name, (old, _) in CHANGED_DEFAULTS.items())}
+REMOVED = {"kSyncLeaseUnsupported", "kContainerMemory", ("server --check-system", 1),
+           *((name, "default", old) for name, (old, _) in CHANGED_DEFAULTS.items())}
 Facts = Iterator[tuple[object, ...]]
 
 

@@ -91,8 +91,10 @@ void ManualFailover::update(Now now) {
 // On the replica, starts the election once replication has caught up with the paused primary.
 void ManualFailover::elect_if_caught_up(Now now) {
   if (self().primary.is_none() || !uses_.mf_state.bid().is_catching_up()) return;
-  // The link can still lead to an earlier process of the primary, whose stream has other writes.
-  if ((needs_no_data_ || (data_.primary_link_up && uses_.datasets.is_prefix_of_primary())) &&
+  // The link can still lead to an earlier process of the primary, whose stream has other writes. A simulated
+  // Redis node gets no reports of the primary's dataset, so it cannot check that.
+  const bool follows_stream = !settings_.mark_packets || uses_.datasets.is_prefix_of_primary();
+  if ((needs_no_data_ || (data_.primary_link_up && follows_stream)) &&
       uses_.mf_state.bid().on_processed(data_.offset)) {
     uses_.decisions.decide(EventLevel::kWarning, "kCaughtUp",
                            "All master replication stream processed, manual failover can start.", now);

@@ -213,17 +213,17 @@ TEST(Stream, RejectsFlagsThatTakeSeveralBytes) {
 TEST(Stream, IsTheSameWhereItIsLong) {
   Stream stream;
   Content expected;
-  [[maybe_unused]] std::size_t alone = 0;
+  [[maybe_unused]] double alone = 0;
   for (std::uint64_t i = 0; i < 150'000; ++i) {
     const Words words{"f0", fmt::format("{:08x}", i * 2654435761 % 4294967296),
                       "f1", "12345678",
                       "f2", std::to_string(i)};
     append(stream, {1000 + i, 0}, words);
     expected.emplace_back(StreamId{1000 + i, 0}, words);
-    if (i == 90'000) alone = stream.memory() / 90'000;
+    if (i == 90'000) alone = static_cast<double>(stream.memory()) / 90'000;
   }
 #ifndef SKEIN_SANITIZED  // whose allocator has a size for everything
-  EXPECT_LT(stream.memory() / 150'000, alone);
+  EXPECT_LT(static_cast<double>(stream.memory()) / 150'000, alone);
 #endif
   ASSERT_EQ(content_of(stream), expected);
 
