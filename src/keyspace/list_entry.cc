@@ -9,9 +9,9 @@ namespace skein {
 namespace {
 
 // The size limit of a single-listpack list. It is small because LPUSH moves the whole listpack.
-constexpr std::size_t kMaxPackedListBytes = 1024;
+constexpr std::size_t kMaxPackedListBytes = 2048;
 // A List becomes a listpack again at this size. The margin keeps a list from converting back and forth.
-constexpr std::size_t kRepackedListBytes = 768;
+constexpr std::size_t kRepackedListBytes = 1536;
 
 }  // namespace
 
