@@ -295,10 +295,12 @@ Entry* create_hash(std::string_view key, std::string_view listpack, std::optiona
   const std::size_t fields = list.count() / 2;
   packed::Element::Scratch scratch;
   bool fits = fields <= rules.hash_entries;
-  for (std::size_t at = list.begin(); fits && at != list.end(); at = list.next(at)) {
-    const packed::Element element = list.at(at);
-    fits = (element.is_number && rules.hash_value >= scratch.size()) ||
-           element.bytes(scratch).size() <= rules.hash_value;
+  // An element's encoded size usually decides, because text takes at least two more bytes there. A number can
+  // be longer as text.
+  const std::size_t surely_fitting = rules.hash_value >= scratch.size() ? rules.hash_value : 0;
+  for (std::size_t at = list.begin(), next = 0; fits && at != list.end(); at = next) {
+    next = list.next(at);
+    fits = next - at <= surely_fitting || list.at(at).bytes(scratch).size() <= rules.hash_value;
   }
   if (fits || fits_wide_hash(rules, fields, listpack.size())) {
     std::string storage;

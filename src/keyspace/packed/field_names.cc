@@ -5,6 +5,7 @@
 #include <mutex>
 
 #include <skein/base/hash.h>
+#include <skein/base/short_copy.h>
 
 namespace skein::packed {
 
@@ -35,6 +36,8 @@ class NameIndex {
     return kNoFieldName;
   }
 
+  [[nodiscard]] std::size_t size() const { return size_.load(std::memory_order_acquire); }
+
   [[nodiscard]] bool has_room(std::uint64_t hash) const {
     return size_.load(std::memory_order_relaxed) < kMaxFieldNames &&
            bucket_of(hash).load(std::memory_order_relaxed) >> (64 - kIdBits) == 0;
@@ -43,9 +46,10 @@ class NameIndex {
   int add(std::string_view name, std::uint64_t hash) {
     const std::scoped_lock lock(mutex_);
     if (const int id = find(name, hash); id != kNoFieldName || !has_room(hash)) return id;
-    const std::size_t id = size_++;
+    const std::size_t id = size_;
     write_element(detail::field_name_elements[id].bytes, name);
     name_tags[id] = tag_of_name(name);
+    size_ = id + 1;
     bucket_of(hash) = bucket_of(hash) << kIdBits | (id + 1);
     return static_cast<int>(id);
   }
@@ -113,8 +117,16 @@ char* begin_copy(std::string& storage, std::size_t size) {
 }
 
 char* copy_bytes(const char* from, const char* end, char* to) {
-  const auto size = static_cast<std::size_t>(end - from);
-  return static_cast<char*>(std::memcpy(to, from, size)) + size;
+  copy_short(to, {from, end});
+  return to + (end - from);
+}
+
+// Writes an ID as a listpack integer with its backlen, and returns the end.
+char* write_id(char* to, std::size_t id) {
+  if (id >= 0x80) *to++ = static_cast<char>(0xc0 | id >> 8);
+  *to++ = static_cast<char>(id);
+  *to++ = id >= 0x80 ? 2 : 1;
+  return to;
 }
 
 }  // namespace
@@ -163,14 +175,23 @@ bool has_numeric_name(const Listpack& plain) {
   const char* const first = plain.bytes().data() + plain.begin();
   const char* const last = plain.bytes().data() + plain.end();
   const char* copied = first;
+  // The names of a record enter the dictionary together, so the next ID is tried before any lookup.
+  const std::size_t known = name_index.size();
+  std::size_t id = known;
   for (const char* element = first; element != last; element += size_at(element)) {
-    const Element name = read_element(element);
-    if (name.is_number) return {};
-    const char* const value = element + size_at(element);
-    // Decoding would not restore a header that is longer than necessary.
-    const bool is_usual = static_cast<std::size_t>(value - element) == name.text.size() + 2;
-    if (const int id = is_usual ? use_field_name(name.text, key) : kNoFieldName; id != kNoFieldName) {
-      to = write_element(copy_bytes(copied, element, to), std::int64_t{id});
+    const auto head = static_cast<std::uint8_t>(*element);
+    // A longer name is not in the dictionary, and decoding would not restore a needlessly long header.
+    if ((head & 0xc0) != 0x80 || head == 0x80) [[unlikely]] {
+      if (read_element(element).is_number) return {};
+      element += size_at(element);
+      continue;
+    }
+    const std::string_view name(element + 1, head & 0x3fU);
+    const char* const value = element + name.size() + 2;
+    if (++id >= known || !is_name(id, tag_of_name(name), name))
+      id = static_cast<std::size_t>(use_field_name(name, key));
+    if (id < kMaxFieldNames) {
+      to = write_id(copy_bytes(copied, element, to), id);
       copied = value;
     }
     element = value;

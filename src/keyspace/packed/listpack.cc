@@ -207,11 +207,6 @@ void append_element(std::string& to, std::string_view text) {
 
 void write_element(char* to, std::string_view text) { put_element(text, writing_to(to)); }
 
-char* write_element(char* to, std::int64_t number) {
-  put_element(number, writing_to(to));
-  return to;
-}
-
 std::size_t Listpack::count() const {
   const auto header_count = load<std::uint16_t>(bytes_.data() + 4);
   if (header_count != kUncounted) return header_count;

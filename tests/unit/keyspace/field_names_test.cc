@@ -34,7 +34,10 @@ std::string describe_hash(const Entry& entry) {
         text += fmt::format(" {}={}@{}", field, value, expiry.value_or(UnixMillis{}).value);
       });
   std::string storage;
-  return text.append(is_listpack(entry.encoding()) ? plain_listpack(entry, storage) : "");
+  if (!is_listpack(entry.encoding())) return text;
+  const std::string plain(plain_listpack(entry, storage));
+  EXPECT_EQ(plain_listpack(*OwnedEntry(create_hash("key", plain, std::nullopt, {})), storage), plain);
+  return text + plain;
 }
 
 // One hash has common names that start with '+'. The other has the same names with '!', which never enter the
