@@ -218,6 +218,8 @@ class Faults(GuaranteeTest):
         self.form()
         pause(self.voters[1])
         configure([self.primary, self.replica], "sync-replication", "auto")
+        # For a moment, the primary also waits for the answers of the running nodes.
+        wait_info(self.primary, sync_guarantee_node=f"id={self.ids[self.voters[1]]},addr={self.voters[1].address}")
         self.wait_shown("starting", self.voters[1], [self.primary])
         self.assertNotIn("kSyncNotActive", findings(self.primary))
         wait_info(self.replica, ready=1)
