@@ -64,7 +64,8 @@ class ValueMemory(unittest.TestCase):
         elements = [b"%050d" % i for i in range(150)]
         self.client.ask("RPUSH", "old", *elements)
         self.client.ask("EXPIREAT", "old", 9000000000)
-        for length in (100, 30, 12, 7, 2):
+        # Between 1.5 and 2 kB, a list keeps the form that it has.
+        for length in (100, 45, 28, 12, 7, 2):
             self.client.ask("LTRIM", "old", 0, length - 1)
             self.client.ask("RESTORE", "new", 99000, self.client.ask("DUMP", "old"), "REPLACE")
             self.assertEqual(self.usage("new"), self.usage("old"))

@@ -57,8 +57,6 @@ void append_element(std::string& to, std::string_view text);
 void append_element(std::string& to, std::int64_t number);
 // Encodes an element at `to`, which must have space for element_size(text) bytes.
 void write_element(char* to, std::string_view text);
-// Returns the end of the element.
-char* write_element(char* to, std::int64_t number);
 
 namespace detail {
 // The slow paths of read_element, size_at and size_before. These paths handle every element encoding.
