@@ -67,35 +67,37 @@ class NameIndex {
   std::mutex mutex_;
 };
 
+// The name and the key are parts of their hashes.
+struct alignas(8) NameCandidate {
+  std::uint32_t name = 0;
+  std::uint16_t last_key = 0;
+  std::uint16_t keys = 0;
+};
+
 // Counts the keys that use a name. Names that share a counter wear down each other's count, so unique names
 // never reach the limit, and the more frequent of two names does. A race between threads only loses a count.
 class NameCandidates {
  public:
   // Returns whether the name is now common enough for the dictionary.
   bool count(std::uint64_t hash, std::string_view key) {
-    std::atomic<Candidate>& slot = slots_[(hash >> 16) % slots_.size()];
-    Candidate seen = slot.load(std::memory_order_relaxed);
+    std::atomic<NameCandidate>& slot = slots_[(hash >> 16) % slots_.size()];
+    NameCandidate seen = slot.load(std::memory_order_relaxed);
     const auto name = static_cast<std::uint32_t>(hash >> 32);
     if (seen.name != name) {
-      seen = seen.keys > 1 ? Candidate{seen.name, seen.last_key, static_cast<std::uint16_t>(seen.keys - 1)}
-                           : Candidate{.name = name};
+      seen = seen.keys > 1
+                 ? NameCandidate{seen.name, seen.last_key, static_cast<std::uint16_t>(seen.keys - 1)}
+                 : NameCandidate{.name = name};
     } else if (const auto this_key = static_cast<std::uint16_t>(hash_key(key, 0));
                this_key != seen.last_key) {
       seen = {name, this_key, static_cast<std::uint16_t>(seen.keys + 1)};
     }
     const bool is_common = seen.keys >= kKeysPerFieldName;
-    slot.store(is_common ? Candidate{} : seen, std::memory_order_relaxed);
+    slot.store(is_common ? NameCandidate{} : seen, std::memory_order_relaxed);
     return is_common;
   }
 
  private:
-  // The name and the key are parts of their hashes.
-  struct alignas(8) Candidate {
-    std::uint32_t name = 0;
-    std::uint16_t last_key = 0;
-    std::uint16_t keys = 0;
-  };
-  std::array<std::atomic<Candidate>, 2 * kMaxFieldNames> slots_;
+  std::array<std::atomic<NameCandidate>, 2 * kMaxFieldNames> slots_;
 };
 
 constinit NameIndex name_index;
