@@ -1,4 +1,4 @@
-// Connections that wait while there is no descriptor for them.
+// The options of accepted sockets, and connections that wait while there is no descriptor for them.
 #include <skein/net/listeners.h>
 
 #include <gtest/gtest.h>
@@ -40,7 +40,7 @@ TEST(Listeners, AnAcceptedSocketHasTheCurrentOptions) {
   for (const int idle : {300, 0, 60}) {
     listeners.set_keepalive(std::chrono::seconds{idle});
     const int client = connect_to_loopback(port);
-    for (accepted.reset(); !accepted;) loop.run_one();
+    for (accepted.reset(); !accepted;) ASSERT_GT(loop.run_one_for(std::chrono::seconds{5}), 0U);
     const auto option = [&](int level, int name) {
       int value = -1;
       socklen_t size = sizeof value;

@@ -43,7 +43,8 @@ struct CommitState {
   // The largest usual round trip of the replicas that commits wait for. It leaves out the time that writes
   // spend in a queue, is at most 500 ms, and is zero until it has been measured.
   nanoseconds round_trip{0};
-  // What all those replicas have acknowledged. It is beyond `offset` while commits wait for this node's seal.
+  // The offset that every in-sync replica has acknowledged. It is ahead of `offset` while this node is still
+  // writing its own nodes.conf.seal.
   std::optional<ReplOffset> replicated{};
 };
 
