@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include <skein/base/text.h>
+#include <skein/config/command_line.h>
 #include <skein/config/shared_document.h>
 
 #include "group_rules.h"
@@ -71,10 +72,12 @@ void find_overridden_edits(const ConfigAsRead& last, const LoadedConfig& now, Re
     // The command line has no line numbers, and always overrides the files.
     if (is_known || line.value == final_line.value || final_line.origin.line == 0) {
       plan.next_lines.push_back(line);
-    } else {
-      plan.report.overridden.push_back(fmt::format("{} in {} is overridden by {}", line.row->name,
-                                                   line.origin.str(), final_line.origin.str()));
+      continue;
     }
+    plan.report.overridden.push_back(fmt::format("{} in {} is overridden by {}", line.row->name,
+                                                 line.origin.str(), final_line.origin.str()));
+    if (std::ranges::contains(kPasswordDirectives, line.row->name))
+      plan.overridden_passwords.push_back(plan.report.overridden.back());
   }
 }
 

@@ -54,6 +54,8 @@ struct ReloadPlan {
   std::vector<PendingEdit> pending;
   std::vector<SettingLine> next_lines =
       {};  // They lack the overridden edits, so those are reported again too.
+  std::vector<std::string> overridden_passwords =
+      {};  // These entries of `report.overridden` fail the reload.
 };
 
 // Decides which edits can be applied at runtime. Protected directives need a restart unless

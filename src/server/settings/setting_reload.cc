@@ -56,6 +56,9 @@ Result<ReloadReport> SettingEffects::apply_files(bool may_set_protected) {
     return Error(requirepass_notice(*users, read) + " Change that line, too");
 
   ReloadPlan plan = plan_reload(as_read_, *loaded, parts_.config, may_set_protected);
+  // Otherwise the last step of a password rotation would restore the old password and reject the new one.
+  if (!plan.overridden_passwords.empty())
+    return Error(plan.overridden_passwords.front() + ". Remove one of those lines");
   const std::vector<std::string_view> words(plan.to_set.begin(), plan.to_set.end());
   const bool is_loading = (parts_.facts.gates & gate::kLoading) != 0;
   const auto outcome = set_all(parts_.config, words, {.may_set_protected = true, .loading = is_loading});

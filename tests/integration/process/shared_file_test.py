@@ -119,6 +119,27 @@ class SharedFile(unittest.TestCase):
             self.assertRegex(texts(server.ask("CONFIG", "RELOAD"))[7][0], r"^timeout in .*shared.conf:1 is overridden by .*own.conf:\d+$")
         self.assertIn("not applied: timeout", server.log())
 
+    def test_a_saved_password_stops_a_rotation_until_its_line_is_removed(self):
+        server = self.start("").start()
+        own = self.own.read_text()
+        client = self.enterContext(server.connect())
+        client.ask("CONFIG", "SET", "requirepass", "old")
+        client.ask("CONFIG", "REWRITE")
+
+        def accepted():
+            return [each for each in ("old", "new") if client.request("AUTH", each) == b"+OK\r\n"]
+
+        both = "user default on >old >new ~* &* +@all\n"
+        self.shared.write_text(both)
+        client.ask("CONFIG", "RELOAD")
+        for text in ("requirepass new\n" + both, "requirepass new\n"):
+            self.shared.write_text(text)
+            self.assertRegex(client.request("CONFIG", "RELOAD"), rb"^-ERR .*requirepass in .*shared.conf:1 is overridden by .*own.conf:\d+")
+            self.assertEqual(["old", "new"], accepted())
+        self.own.write_text(own)
+        client.ask("CONFIG", "RELOAD")
+        self.assertEqual(["new"], accepted())
+
     def test_likely_mistakes_are_warnings(self):
         cluster, secret = ["--cluster-enabled", "yes"], "s" * 32
         for options, text in (
