@@ -13,6 +13,7 @@ import os
 import pathlib
 import random
 import shutil
+import signal
 import sys
 import tempfile
 import time
@@ -105,6 +106,7 @@ def main() -> int:
         return 0
     if plan.runs_job_queues:
         install_packages()  # The deployments have no route to the outside.
+    signal.signal(signal.SIGINT, signal.SIG_DFL)  # Python would wait for the running schedules. They end with this process.
     return run(plan, schedules, args)
 
 
