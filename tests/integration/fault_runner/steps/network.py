@@ -3,7 +3,7 @@
 import time
 
 from ..trial import Target, Trial
-from .nodes import kill_if_in_sync, removal_delay, retry_kill, sometimes_idle
+from .nodes import STALL_LIMIT, kill_if_in_sync, removal_delay, retry_kill, sometimes_idle
 
 
 def isolate(inbound: str | None, outbound: str | None, trial: Trial, target: Target) -> None:
@@ -50,8 +50,11 @@ def split_shard_then_freeze(trial: Trial, target: Target) -> None:
 def split_shard_then_kill(trial: Trial, target: Target) -> None:
     """Kills the node while writes have not reached the replica, which a plain kill rarely does at this write rate."""
     def try_kill() -> bool:
+        # A replica that an earlier attempt has removed waits longer to rejoin after each further partition.
+        if not trial.topology.healthy_primary(target.shard):
+            return False
         with trial.injector.partitioned(target.node.machine, [target.partner.machine]):
-            time.sleep(removal_delay(trial.topology) / 6)
+            time.sleep(min(removal_delay(trial.topology), STALL_LIMIT) / 6)
             if not kill_if_in_sync(trial, target):
                 return False
             # The kernel would deliver the dead process's writes if the partition ended before the failover.
