@@ -203,8 +203,8 @@ class Member final : private KnowledgeOwner, public Part {
                          {bus_links, guard_state, confirmations, decisions, epochs, heartbeats, role_checker,
                           service, mf_state, records}};
   SyncExits sync_exits{owned,
-                       {confirmations, datasets, decisions, mf_state, policy, proposals, records, reports,
-                        write_lease}};
+                       {confirmations, datasets, decisions, guard, mf_state, policy, proposals, records,
+                        reports, succession, write_lease}};
   SyncReport sync_report{owned,
                          {decisions, in_sync, read_lease, proposals, records, succession, quorum, candidates,
                           reports, seal, vote_release, path_check, policy, sync_exits, guarantees}};

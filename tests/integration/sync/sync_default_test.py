@@ -149,6 +149,22 @@ class SecondFault(DefaultTest):
         wait_reply(self.primary, "INCR key", b":2")
         self.assertEqual("1", self.primary.info()["sync_possible_losses"])
 
+    def test_a_late_replica_restores_its_data_until_a_client_writes(self):
+        self.start(voters=2)
+        self.primary.ask("SET", "key", "kept")
+        self.replica.ask("SAVE")
+        pause(self.primary, self.replica)
+        self.primary.kill()
+        self.replica.kill()
+        configure(self.voters, "cluster-node-timeout", SHORT_TIMEOUT)
+        self.primary.options["cluster-node-timeout"] = SHORT_TIMEOUT
+        self.primary.start()
+        wait_reply(self.primary, "EXISTS key", b":0")
+        self.assertEqual("open", self.primary.info()["recovery_state"])
+        self.replica.start()
+        wait_reply(self.replica, "GET key", b"$4\r\nkept")
+        wait_info(self.replica, sync_replicas_in_sync=1)
+
     def test_the_remaining_primaries_replace_forgotten_voters(self):
         self.start(voters=2, cluster_require_full_coverage="no")
         forgotten = [own_id(voter) for voter in self.voters]

@@ -328,6 +328,24 @@ void member_stays_silent(SyncStage& stage) {
   require(stage, stage.primary.node().views.sync_info().possible_losses == 1, "the loss is not reported");
 }
 
+void member_returns_before_a_write(SyncStage& stage) {
+  restart_primary_with_old_data(stage);
+  stage.sim.run_for(18s);
+  require(stage, !record_at(stage.primary).is_on, "the scenario has missed a step");
+  stage.replica.resume();
+  require_service(stage, stage.replica, 10s);
+}
+
+void empty_primary_waits_only_once(SyncStage& stage) {
+  require_service(stage, stage.primary, 1s);
+  stage.replica.kill();
+  stage.primary.kill();
+  stage.primary.lose_data();
+  stage.primary.start();
+  require_wait(stage, stage.primary, 13s);
+  require_service(stage, stage.primary, 5s);
+}
+
 void network_returns_late(SyncStage& stage) {
   restart_primary_with_old_data(stage);
   stage.sim.cut_off(stage.primary.id());
@@ -437,7 +455,9 @@ std::span<const SyncScenario> list() {
       {"one_of_two_members_returns_as_redis", shard(2), member_returns_as_redis},
       {"reporting_replica_returns_as_redis", shard(1), reporting_replica_returns_as_redis},
       {"series_begins_in_a_partition", shard(1), series_begins_in_a_partition},
-      {"member_stays_silent", shard(1), member_stays_silent, exemption::kSyncLongWait},
+      {"member_stays_silent", shard(1), member_stays_silent, exemption::kSyncEnded},
+      {"member_returns_before_a_write", shard(1), member_returns_before_a_write},
+      {"empty_primary_waits_only_once", shard(1), empty_primary_waits_only_once, exemption::kSyncEnded},
       {"network_returns_late", shard(1), network_returns_late},
       {"replica_restarts_alone", shard(1), replica_restarts_alone},
       {"acceptors_are_replaced", shard(1), acceptors_are_replaced},

@@ -15,6 +15,8 @@ constexpr std::string_view kStillLoading =
     "The only member of the in-sync set has restarted, and has not loaded its data within the node timeout";
 constexpr std::string_view kAcceptorsLost =
     "The shard has no primary, and most of the nodes that vote on its in-sync set have been silent for the node timeout";
+constexpr std::string_view kLeftAlone =
+    "The rest of the in-sync set has not answered within the time that 'sync-replication auto' allows after a restart";
 
 }  // namespace
 
@@ -94,6 +96,8 @@ std::string_view SyncExits::find_dead_end(MonoTime now) const {
   if (record.members.size() == 1 && has_stopped_serving(record.primary(), now))
     return "The only member of the in-sync set has failed";
   if (is_sole_member_loading()) return kStillLoading;
+  // Rule A4. An asynchronous recovery lets a member return with newer data until a client writes.
+  if (uses_.succession.is_left_alone()) return kLeftAlone;
   if (!record.is_quorum([&](const NodeId& id) { return !runs_redis(id); }))
     return "Most of the nodes that vote on the in-sync set now run Redis or Valkey";
   const auto is_redis = [&](const insync::Member& member) { return runs_redis(member.node); };
@@ -142,6 +146,7 @@ void SyncExits::end_blocked_series(Now now) {
   const MonoTime due = *blocked_since_ + (waits ? settings_.node_timeout : milliseconds{0});
   if (now.mono < due) return;
   if (!has_majority_reported(due)) return ping_voters(now);
+  if (cause == kLeftAlone) uses_.guard.skip_wait_for_silent_nodes();
   end_series(cause, now);
 }
 

@@ -1,5 +1,5 @@
-// Ends the waits of an automatic shard whose record can no longer be changed by consensus. It replaces the
-// record with one that turns synchronous replication off (rule A3), or with a new series (rule A5). The rules
+// Ends the waits of an automatic shard that has lost members or acceptors. It replaces the record with one
+// that turns synchronous replication off (rules A3 and A4), or with a new series (rule A5). The rules
 // are in src/cluster/node/sync/README.md#the-default-mode.
 #pragma once
 
@@ -9,6 +9,7 @@
 
 #include "elections/confirmations.h"
 #include "failover/write_lease.h"
+#include "restart_guard/restart_guard.h"
 #include "state/datasets.h"
 #include "state/decisions.h"
 #include "state/manual_failover_state.h"
@@ -17,6 +18,7 @@
 #include "state/shard_records.h"
 #include "state/sync_policy.h"
 #include "sync/proposals.h"
+#include "sync/succession.h"
 
 namespace skein::member {
 
@@ -26,11 +28,13 @@ class SyncExits final : public Part {
     Confirmations& confirmations;
     const Datasets& datasets;
     Decisions& decisions;
+    RestartGuard& guard;
     const ManualFailoverState& mf_state;
     const SyncPolicy& policy;
     Proposals& proposals;
     ShardRecords& records;
     const PeerReports& reports;
+    const Succession& succession;
     WriteLease& write_lease;
   };
   SyncExits(SharedState& shared, const Uses& uses) : Part(shared), uses_(uses) {}

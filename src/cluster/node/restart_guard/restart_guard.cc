@@ -53,6 +53,8 @@ bool RestartGuard::start_recovery(Now now) {
   });
   if (peers_.empty()) return false;
   recovery_.emplace(now.mono);
+  if (std::exchange(has_waited_, false))
+    recovery_->count_earlier_wait(Recovery::long_wait(settings_.node_timeout));
   begun_at_ = logged_at_ = now.mono;
   return true;
 }

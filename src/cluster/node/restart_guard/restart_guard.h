@@ -42,6 +42,8 @@ class RestartGuard final : public Part {
   // A shard record replaces the guard. If the record turns out to be off before this node has served, the
   // guard starts after all.
   void follow_record(Now now);
+  // Records that this node has already waited for its replicas under the record that is about to end.
+  void skip_wait_for_silent_nodes() { has_waited_ = true; }
   void update(Now now);  // Called for each tick and each packet.
   void on_answer(const Arrival& arrival);
   void on_sync_request(const DataPosition& position, Now now);
@@ -113,6 +115,7 @@ class RestartGuard final : public Part {
 
   const Uses uses_;
   bool is_deferred_ = false;
+  bool has_waited_ = false;
   bool awaits_header_ = true;         // The server may still begin to load its files at its startup.
   std::optional<Recovery> recovery_;  // Set in every phase except kInactive.
   std::map<NodeId, Peer> peers_;

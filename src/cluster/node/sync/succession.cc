@@ -44,6 +44,7 @@ void Succession::update(Now now) {
   const insync::Record* record = records.record();
   const bool has_restarted = record != nullptr && records.has_restarted(record->primary());
   const bool is_sick = uses_.sickness_watch.should_replace_primary();
+  is_left_alone_ = false;
   const bool is_vacant = has_restarted || is_sick || (record != nullptr && seems_down(*record));
   if (!is_vacant || std::exchange(seen_record_, record->id) != record->id) {
     vacant_since_.reset();
@@ -186,6 +187,12 @@ Succession::Action Succession::recover(Now now) {
                         copies);
   const auto winner = uses_.candidates.candidate(decision.winner);
   if (decision.wait != RecoveryWait::kNone || !winner) return Action::kWait;
+  is_left_alone_ = decision.drops_members && settings_.sync_recovery_timeout == milliseconds{0} &&
+                   self().is_voter() && records.record()->primary().node == self().id &&
+                   std::ranges::all_of(copies, [&](const ShardCopy& copy) {
+                     return copy.node == self().id || copy.state == ShardCopy::State::kSilent;
+                   });
+  if (is_left_alone_) return Action::kWait;
   if (winner->member == records.me()) return winner->data.can_be_elected ? Action::kRecover : Action::kWait;
   copy_from(*winner, now);
   return Action::kWait;

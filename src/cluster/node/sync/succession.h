@@ -59,6 +59,9 @@ class Succession final : public Part {
   [[nodiscard]] bool is_proven() const {
     return uses_.records.leads() && uses_.records.record()->term == proven_term_;
   }
+  // Returns whether this restarted primary has waited as long as rule A4 allows, and no other node of its
+  // shard answers. It then proposes nothing, and SyncExits ends the series.
+  [[nodiscard]] bool is_left_alone() const { return is_left_alone_; }
   // Returns how often this process has proposed itself without a member for which the wait had timed out.
   [[nodiscard]] std::uint64_t timed_out_recoveries() const { return timed_out_recoveries_; }
 
@@ -84,6 +87,7 @@ class Succession final : public Part {
   std::optional<insync::Term> proven_term_;
   std::optional<Recovery> recovery_;
   std::optional<insync::Member> copy_source_;
+  bool is_left_alone_ = false;
   std::uint64_t timed_out_recoveries_ = 0;
   ReplOffset copy_offset_;  // The highest offset that copy_source_ has reported.
 };

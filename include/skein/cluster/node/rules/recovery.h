@@ -92,6 +92,8 @@ class Recovery {
 
   // Records the version in a PSYNC, which can arrive before its sender's report on the bus.
   void on_sync_request(const DataVersion& version, MonoTime now);
+  // Shortens an asynchronous owner's wait for silent nodes by the time that it has already waited for them.
+  void count_earlier_wait(milliseconds waited) { held_at_ -= waited; }
   // Call this at each tick and whenever a copy changes. `copies` must include this node's own.
   const RecoveryDecision& update(const Situation& situation, std::span<const ShardCopy> copies);
   [[nodiscard]] const RecoveryDecision& decision() const { return decision_; }
