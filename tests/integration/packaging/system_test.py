@@ -87,8 +87,12 @@ class UnderSystemd(unittest.TestCase):
         self.assertFalse({"0", *before} & {self.state_of(unit, "MainPID") for unit in ("skein-server", "skein-sentinel")})
         self.assertEqual("v", self.sh("redis-cli get k"))
 
-        # If the server cannot save, skein-restart fails instead of hanging, and the fix that it suggests loses no data.
         before = self.state_of("skein-server", "MainPID")
+        printed = self.sh("echo maxmemroy 1gb >>/etc/skein/skein.conf; if skein-restart; then exit 1; fi 2>&1; sed -i '$d' /etc/skein/skein.conf")
+        self.assertIn("maxmemroy: unknown directive", printed)
+        self.assertEqual(before, self.state_of("skein-server", "MainPID"))
+
+        # If the server cannot save, skein-restart fails instead of hanging, and the fix that it suggests loses no data.
         self.sh("redis-cli config set appendonly no; redis-cli config rewrite; chmod 500 /var/lib/skein; redis-cli set k later")
         printed = self.sh("if skein-restart; then exit 1; fi 2>&1")
         self.assertIn("Fix the error in its log, then run: systemctl kill skein-server.service", printed)
