@@ -94,7 +94,7 @@ groups:
         expr: increase(redis_replica_resyncs_full[1h]) > 5
         labels: {severity: warning}
         annotations:
-          summary: "The replicas of {{ $labels.instance }} keep needing full syncs. Check repl-backlog-size and the replica output buffer limit."
+          summary: "The replicas of {{ $labels.instance }} keep needing full syncs. Unless these are backups, check repl-backlog-size and the replica output buffer limit."
       - alert: SkeinWritesBlocked
         expr: increase(redis_cluster_write_lease_lapses[15m]) > 0
         labels: {severity: warning}

@@ -138,6 +138,8 @@ class Outside final : public ProcessEvents {
   void on_ready() override { starter_.tell_ready(); }
   void on_startup_failed(std::string_view why) override {
     starter_.tell_failure(why);
+    // The journal keeps the cause, while each automatic restart clears the status line.
+    if (process_.supervised == "systemd") std::fputs(fmt::format("{}\n", why).c_str(), stderr);
     notify_supervisor(process_.supervised, fmt::format("STATUS={}\n", why.substr(0, why.find('\n'))));
   }
 

@@ -161,6 +161,13 @@ class SharedFile(unittest.TestCase):
         subprocess.run([server_binary(), self.own], env={"NOTIFY_SOCKET": str(self.folder / "notify")}, capture_output=True, check=False)
         self.assertRegex(supervisor.recv(4096).decode(), r"^STATUS=.*own.conf:1: maxmemroy: unknown directive")
 
+    def test_a_failed_start_reaches_the_journal_despite_a_log_file(self):
+        taken = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        self.own.write_text(f"bind 127.0.0.1\nport {taken.getsockname()[1]}\nlogfile log\nsupervised systemd\n")
+        done = subprocess.run([server_binary(), self.own], cwd=self.folder, env={"NOTIFY_SOCKET": str(self.folder / "notify")},
+                              capture_output=True, text=True, check=False)
+        self.assertIn("Address already in use", done.stderr)
+
     def test_nodes_conf_with_crlf_loads(self):
         server = self.enterContext(Server(cluster_enabled="yes"))
         server.ask("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
