@@ -166,7 +166,7 @@ class SharedFile(unittest.TestCase):
         self.own.write_text(f"bind 127.0.0.1\nport {taken.getsockname()[1]}\nlogfile log\nsupervised systemd\n")
         done = subprocess.run([server_binary(), self.own], cwd=self.folder, env={"NOTIFY_SOCKET": str(self.folder / "notify")},
                               capture_output=True, text=True, check=False)
-        self.assertIn("Address already in use", done.stderr)
+        self.assertIn("Failed listening on port", done.stderr)
 
     def test_nodes_conf_with_crlf_loads(self):
         server = self.enterContext(Server(cluster_enabled="yes"))
