@@ -1,5 +1,7 @@
 """Adding, moving, replacing and removing nodes. Each action ends with the original number of nodes on each host."""
 
+import contextlib
+
 from testbed import run_redis_cli
 from testbed.migration import rebalance_status
 
@@ -10,6 +12,9 @@ from ..trial import Target, Trial
 from .migrations import start_atomic, wait_for_jobs
 from .restarts import disturb
 from .restores import run_tool
+from .sickness import configured
+
+SYNC_MICROSECONDS = 500_000
 
 
 def join(trial: Trial, node: Node, shard: int) -> None:
@@ -109,9 +114,13 @@ def swap_replicas(trial: Trial, target: Target) -> None:
         for shard in shards:
             topology.promote(next(node for node in topology.members(shard) if node not in moved))
             topology.wait_healthy()
-        with trial.without_clients():
+        with trial.without_clients(), contextlib.ExitStack() as stack:
+            # A replica keeps a copy if its sync ends before its former primary has answered, which only a tiny dataset allows.
+            for primary in (topology.primaries[shard] for shard in shards):
+                stack.enter_context(configured(trial, primary, "rdb-key-save-delay", SYNC_MICROSECONDS // max(primary.ask("DBSIZE"), 1)))
             for node, shard in zip(moved, destinations):
                 topology.join(node, shard)
+            topology.wait_healthy()
 
     move(shards[::-1])
     disturb(trial, target)
