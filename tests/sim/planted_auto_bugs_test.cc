@@ -20,7 +20,7 @@ TEST(PlantedAutoBug, EachIsCaught) {
       {"end_series_of_two_members", "two_members_are_cut_off", "several members"},
       {"keep_lease_after_end", "elected_replica_is_cut_off", "acknowledges a write"},
       {"keep_old_record_after_election", "series_begins_in_a_partition", "lost"},
-      {"give_up_without_majority", "network_returns_late", "several members"},
+      {"give_up_without_majority", "network_returns_late", "a write is lost"},
       {"replace_acceptors_unconfirmed", "lost_acceptors_choose_a_successor", "protected write"},
       {"await_lost_acceptors", "primary_restarts_without_acceptors", "stays down"},
       {"ignore_placed_file", "file_is_placed_on_the_primary", "lacks protected writes"},

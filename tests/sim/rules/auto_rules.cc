@@ -51,8 +51,8 @@ void AutoRules::check_turned_off(const insync::Record& record) {
   }
 }
 
-void AutoRules::check_ended_series(const Host& host, const insync::Record& ended,
-                                   const insync::RecordId& id) {
+void AutoRules::check_ended_series(const Host& host, const insync::Record& ended, const insync::RecordId& id,
+                                   bool is_left_alone) {
   journal_.count(EventKind::kSeriesEnded);
   exits_.push_back(id);
   if (is_strict(host, ended)) journal_.violation(host.name() + " ends the series of a strict shard");
@@ -64,13 +64,6 @@ void AutoRules::check_ended_series(const Host& host, const insync::Record& ended
   const bool is_owner_without_quorum = host.node().topology().self().is_voter() &&
                                        ended.primary() != host.node().sync.sync_identity() &&
                                        !ended.is_quorum(has_answered);
-  const auto has_timed_out = [&](const insync::Member& member) {
-    const Host& other = *cluster_.hosts().at(member.node);
-    return &other == &host || cluster_.recoveries().longest_silence(host, other) * host.clock_rate() >=
-                                  long_wait(host) * 99 / 100;
-  };
-  const bool is_left_alone = ended.primary().node == host.node_id() && may_give_up(host, ended) &&
-                             std::ranges::all_of(ended.members, has_timed_out);
   if (ended.members.size() > 1 && !has_had_redis_ && !is_owner_without_quorum && !is_left_alone)
     journal_.violation(host.name() + " ends a series whose record has several members");
   if (host.node().views.sync_info().possible_losses == 0)

@@ -35,7 +35,9 @@ class AutoRules {
   // The acceptors have chosen a record that turns the shard off.
   void check_turned_off(const insync::Record& record);
   // The host has replaced `ended` with the record `id`, which is marked off, without consensus.
-  void check_ended_series(const Host& host, const insync::Record& ended, const insync::RecordId& id);
+  // `is_left_alone` says that rule A4 allows this.
+  void check_ended_series(const Host& host, const insync::Record& ended, const insync::RecordId& id,
+                          bool is_left_alone);
 
   // Returns the records by which rule A3 has ended a series.
   [[nodiscard]] const std::vector<insync::RecordId>& exits() const { return exits_; }

@@ -268,7 +268,9 @@ void SyncRules::on_off_record(const Host& host, const insync::Record& record, co
     // The winner of an election in an asynchronous shard writes such a record too. That excuses nothing.
     const auto ended = records_.find(known);
     if (ended == records_.end() || !ended->second.is_on) return;
-    automatic_->check_ended_series(host, ended->second, record.id);
+    const bool is_alone = is_left_alone(host, ended->second);
+    if (is_alone) exempt_recovery_losses(host, slots, ended->second);
+    automatic_->check_ended_series(host, ended->second, record.id, is_alone);
     for (const KeyValue value : missing_on(host, slots)) {
       if (outcome(value).is_protected) outcome(value).is_ended = true;
     }
@@ -410,24 +412,46 @@ void SyncRules::review_recovery(const Shard& shard, const insync::Record& before
       std::ranges::count_if(shard.newest.members, is_intact) > 1)
     return;
   note_timeouts(*winner, before);
-  const auto has_kept_data = [&](const insync::Member& member) {
-    const Host& host = *cluster_.hosts().at(member.node);
-    return find_running(member) != nullptr ||
-           (seen_[&host].shard == before.id.shard && is_complete(host, shard.slots));
+  exempt_recovery_losses(*winner, shard.slots, before);
+}
+
+bool SyncRules::has_kept_data(const insync::Member& member, const insync::Record& record) {
+  const Host& host = *cluster_.hosts().at(member.node);
+  return find_running(member) != nullptr ||
+         (seen_[&host].shard == record.id.shard && is_complete(host, shards_.at(record.id.shard).slots));
+}
+
+// Returns whether the record's restarted primary has waited for a member as long as rule A4 allows, and for
+// each member that has writes which it lacks.
+bool SyncRules::is_left_alone(const Host& host, const insync::Record& record) {
+  if (record.primary().node != host.node_id() || find_running(record.primary()) != nullptr) return false;
+  note_timeouts(host, record);
+  const auto has_timed_out = [&](const insync::Member& member) {
+    return has_given_up(host, *cluster_.hosts().at(member.node));
   };
-  if (std::ranges::none_of(before.members, has_kept_data))
-    return exempt_lost_copies(missing_on(*winner, shard.slots), before);
+  return std::ranges::any_of(record.members, has_timed_out) &&
+         (has_kept_data(record.primary(), record) ||
+          std::ranges::all_of(record.members, [&](const insync::Member& member) {
+            return has_timed_out(member) || !has_kept_data(member, record);
+          }));
+}
+
+void SyncRules::exempt_recovery_losses(const Host& winner, const SlotBitmap& slots,
+                                       const insync::Record& before) {
+  const auto has_data = [&](const insync::Member& member) { return has_kept_data(member, before); };
+  if (std::ranges::none_of(before.members, has_data))
+    return exempt_lost_copies(missing_on(winner, slots), before);
   if (std::ranges::all_of(before.members,
                           [&](const insync::Member& member) {
-                            return !has_kept_data(member) ||
-                                   has_given_up(*winner, *cluster_.hosts().at(member.node));
+                            return !has_data(member) ||
+                                   has_given_up(winner, *cluster_.hosts().at(member.node));
                           }) &&
-      !std::ranges::all_of(before.members, has_kept_data))
-    return exempt_missing(*winner, shard.slots,
-                          winner->settings().sync_recovery_timeout > milliseconds{0}
+      !std::ranges::all_of(before.members, has_data))
+    return exempt_missing(winner, slots,
+                          winner.settings().sync_recovery_timeout > milliseconds{0}
                               ? exemption::kSyncRecoveryTimeout
                               : exemption::kSyncLongWait);
-  exempt_moved_writes(*winner, before);
+  exempt_moved_writes(winner, before);
 }
 
 // is_complete() ignores migrated slots, whose keys may have left the shard. A write to such a slot is exempt

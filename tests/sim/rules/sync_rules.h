@@ -109,6 +109,9 @@ class SyncRules {
   [[nodiscard]] bool was_only_faulty_host(const insync::Record& record);
   void exempt_lost_copies(const std::vector<KeyValue>& values, const insync::Record& before);
   void review_recovery(const Shard& shard, const insync::Record& before);
+  [[nodiscard]] bool has_kept_data(const insync::Member& member, const insync::Record& record);
+  [[nodiscard]] bool is_left_alone(const Host& host, const insync::Record& record);
+  void exempt_recovery_losses(const Host& winner, const SlotBitmap& slots, const insync::Record& before);
   void exempt_moved_writes(const Host& winner, const insync::Record& before);
   [[nodiscard]] bool is_contested(const Host& host, Slot slot);
 

@@ -163,10 +163,12 @@ void Recovery::exclude_stall(MonoTime now) {
 void Recovery::note_presence(const ShardCopy& copy) {
   if (copy.is_member ? copy.state == CopyState::kLoaded || copy.state == CopyState::kLoading
                      : copy.state == CopyState::kUnreported) {
-    Presence& presence = presence_[copy.node];
+    Presence& presence = presence_.try_emplace(copy.node, updated_at_, copy.incarnation).first->second;
+    if (presence.incarnation != copy.incarnation) presence.was_interrupted = true;
     if (copy.state == CopyState::kLoaded || !presence.was_interrupted) presence.until = updated_at_;
   } else if (const auto known = presence_.find(copy.node); known != presence_.end()) {
-    known->second.was_interrupted = true;
+    // A packet from before a member's first report can arrive after it, on the other link.
+    if (copy.state != CopyState::kUnreported) known->second.was_interrupted = true;
   }
 }
 

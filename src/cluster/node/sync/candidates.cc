@@ -86,6 +86,7 @@ ShardCopy Candidates::copy_of(const NodeId& node, MonoTime now) const {
   const insync::Candidacy& data = reported->data;
   if (is_up) copy.state = data.is_loading ? State::kLoading : State::kLoaded;
   copy.can_be_elected = data.can_be_elected;
+  copy.incarnation = reported->member.incarnation;
   copy.has_reported = !data.is_loading;
   copy.has_data = data.has_data;
   copy.is_placed =

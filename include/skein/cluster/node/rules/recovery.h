@@ -37,6 +37,7 @@ struct ShardCopy {
   bool can_be_elected = true;
   int failed_handovers = 0;
 
+  std::uint64_t incarnation = 0;  // In a synchronous shard, this identifies the process that has reported.
   bool has_reported = false;  // The node has described its loaded data, even if it has fallen silent since.
   bool has_data = false;
   std::optional<DataVersion> version{};  // While the node is loading, this comes from its RDB file's header.
@@ -106,6 +107,7 @@ class Recovery {
   };
   struct Presence {
     MonoTime until;
+    std::uint64_t incarnation = 0;
     bool was_interrupted = false;
   };
 
