@@ -137,6 +137,27 @@ TEST_F(RecoveryTest, WaitsForALoadOnlyIfItMayWin) {
             0s);
 }
 
+TEST_F(RecoveryTest, OnlyARestartEndsTheFirstLoadOfAMember) {
+  situation.is_synchronous = true;
+  situation.member_timeout = 10s;
+  const ShardCopy member = listed(loading(loaded('b', 1, 200)));
+  const auto waits_after = [&](const ShardCopy& interruption) {
+    recovery = Recovery(kBegin);
+    situation.now = kBegin;
+    const auto step = [&](const ShardCopy& other) {
+      situation.now += 500ms;
+      return recovery.update(situation, std::vector{listed(loaded('a', 1, 100)), other}).wait;
+    };
+    step(member);
+    step(interruption);
+    while (situation.now < kBegin + 20s) step(member);
+    return step(listed(absent('b'))) == RecoveryWait::kMember;
+  };
+  EXPECT_TRUE(waits_after(with(listed(absent('b')), &ShardCopy::state, State::kUnreported)));
+  EXPECT_FALSE(waits_after(with(member, &ShardCopy::incarnation, 2U)));
+  EXPECT_FALSE(waits_after(listed(absent('b'))));
+}
+
 TEST_F(RecoveryTest, AsynchronousWaits) {
   const ShardCopy owner = loaded('a', 1, 100);
   const ShardCopy newer = loaded('c', 1, 200);
