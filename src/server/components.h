@@ -181,7 +181,7 @@ struct Components final : private ClosingListener {
   Certificates certificates{{loop, config, log, jobs}};
   FunctionCopy function_copy{{loop, config, log, keyspace, role, facts, dispatcher}};
   Gatekeeper gatekeeper;
-  SyncFile sync_file{{config, log, keyspace, snapshots, replication}};
+  SyncFile sync_file{{config, log, keyspace, snapshots, replication, jobs}};
   RoleChanges role_changes{{loop, config, log, keyspace, role, key_notices, facts, turns, loading,
                             replication, sentinels, gatekeeper, stopping, sync_file}};
 

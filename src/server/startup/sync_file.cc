@@ -5,8 +5,10 @@
 #include <fmt/format.h>
 
 #include <skein/config/config.h>
+#include <skein/disk/directory_sync.h>
 #include <skein/keyspace/keyspace.h>
 #include <skein/server/log/log.h>
+#include <skein/server/process/job_thread.h>
 #include <skein/server/replication/replication.h>
 #include <skein/server/snapshots/snapshots.h>
 
@@ -21,7 +23,10 @@ void SyncFile::watch(std::uint64_t missing) {
 void SyncFile::check_changes() {
   if (parts_.keyspace.context().unsaved.total() == changes_) return;
   changes_.reset();
-  if (is_cache()) parts_.snapshots.dumps().record_outdated_sync(parts_.snapshots.path());
+  if (!is_cache()) return;
+  parts_.snapshots.dumps().record_outdated_sync(parts_.snapshots.path());
+  // The record must survive a power failure.
+  parts_.jobs.submit([path = parts_.snapshots.path()] { (void)sync_folder_of(path); });
 }
 
 bool SyncFile::admit_at_startup(bool as_replica) {

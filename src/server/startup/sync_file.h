@@ -11,6 +11,7 @@
 namespace skein {
 
 class Config;
+class JobThread;
 class Keyspace;
 class Log;
 class Replication;
@@ -24,6 +25,7 @@ class SyncFile {
     const Keyspace& keyspace;
     Snapshots& snapshots;
     Replication& replication;
+    JobThread& jobs;
   };
   explicit SyncFile(Parts parts) : parts_(parts) {}
 
