@@ -116,6 +116,7 @@ void Discovery::repeat_meet(NodeIndex index, Now now) {
   const NodeHealth& heard = health(index);
   const bool knows_this_node = link.in_created != MonoTime{} || !announced(index).shard.is_none();
   const auto periods = (now.mono - heard.added) / std::max(settings_.node_timeout, kMinHandshake);
+  if (!conditions_.was_heard(index) && periods < kMaxMeets) return;
   if (knows_this_node || !announced(index).is_skein() || periods >= kMaxMeets) {
     link.meets_sent = 0;
   } else if (periods >= link.meets_sent && link.out_is_up) {

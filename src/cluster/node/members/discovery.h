@@ -2,6 +2,8 @@
 // (unverified_nodes.h).
 #pragma once
 
+#include <algorithm>
+
 #include "members/handshake_places.h"
 #include "members/hearsay_rate.h"
 #include "state/bans.h"
@@ -37,7 +39,9 @@ class Discovery final : public Part {
   // Returns true if the handshake added a new member. On false, the caller must stop processing the packet.
   bool finish_handshake(Arrival& arrival);
   void expire_handshake(NodeIndex index, MonoTime now);
-  // Sends MEET again to a member that has answered it, but has not connected back.
+  // Makes repeat_meet() watch a member that should learn of this node from gossip.
+  void expect_connection(NodeIndex index) { links(index).meets_sent = std::max(links(index).meets_sent, 1); }
+  // Sends MEET again to a member that answers, but has not connected back.
   void repeat_meet(NodeIndex index, Now now);
 
   // These two add a node that is known only from gossip. They return false if a size or rate limit prevents

@@ -469,8 +469,12 @@ void Forming::finish_joining(Now now) {
   const auto is_member = [&](const forming::SeedReply& reply) { return !topology_.find(reply.id).is_none(); };
   // In a cache, the members that this node has met may be lost before they know it.
   const bool has_lost_members = keeps_querying_ && topology_.census().suspected > 0;
-  if (meet_seeds(is_member, now.mono) || has_lost_members || seeds_to_ask(now.mono).empty())
-    save_state({.stage = Stage::kSpare});
+  if (!meet_seeds(is_member, now.mono) && !has_lost_members && !seeds_to_ask(now.mono).empty()) return;
+  save_state({.stage = Stage::kSpare});
+  // The seeds that know this node may be lost before they have told the other members.
+  each_other([&](NodeIndex index) {
+    if (health(index).added != shared_.restarted) uses_.discovery.expect_connection(index);
+  });
 }
 
 // A node joins a group with keys only if they are a copy of the group's data.
