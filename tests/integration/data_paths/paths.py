@@ -40,7 +40,8 @@ def held_snapshot(trial):
     node, started = trial.primary, trial.primary.info()["total_forks"]
     with node.connect() as client:
         keys = sum(client.ask("DBSIZE") for _ in databases(client))
-    node.ask("CONFIG", "SET", "rdb-key-save-delay", int(3e6 * trial.write_seconds / keys))
+    seconds = 3 * trial.write_seconds
+    node.ask("CONFIG", "SET", "rdb-key-save-delay", int(1e6 * seconds / keys))
 
     def wait_for_start():
         wait_until(lambda: node.info()["total_forks"] != started, 30, "the snapshot to start")
@@ -52,6 +53,7 @@ def held_snapshot(trial):
         assert node.info()["current_save_keys_total"] != "0", "The snapshot was not held"
     finally:
         trial.holds_writers.value = 0
+    wait_until(lambda: node.info()["current_save_keys_total"] == "0", seconds + 30, "the slowed snapshot to end")
 
 
 def enable_aof(node):

@@ -235,7 +235,9 @@ def explain_outage(seen: Observation, redis: Observation) -> Reason | None:
         is_left_out = list(seen.members) == [other] if is_strict else restarted and seen.owner == other
         if is_left_out and (seen.could_hand_over(node) or seen.wrote_alone(other)):
             return OUTDATED_REPLICA
-        if is_strict and seen.keeps_until(node) < math.inf and not seen.wrote_alone(node):
+        # A member keeps acknowledging writes for a moment after its shutdown has begun.
+        is_member = other in seen.members and any(each.cause == Cause.SHUTDOWN for each in seen.downtimes_of(other))
+        if is_strict and seen.keeps_until(node) < math.inf and (is_member or not seen.wrote_alone(node)):
             return UNPROVEN_FILES
     return None
 
