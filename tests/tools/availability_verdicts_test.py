@@ -110,6 +110,11 @@ class Outages(unittest.TestCase):
         self.expect(FAILS, *faults, serves=True, seconds_down=11, synchronous=False)
         self.expect(FAILS, absent(REPLICA), serves=True, seconds_down=11)
 
+    def test_a_member_that_shuts_down_may_still_have_the_last_writes(self):
+        faults = restarted(PRIMARY, 98), Downtime(REPLICA, Cause.SHUTDOWN, 99)
+        self.expect(verdicts.UNPROVEN_FILES, *faults, writes=[write(99.05)], members=[PRIMARY, REPLICA])
+        self.expect(FAILS, *faults, writes=[write(99.05)], members=[PRIMARY])
+
     def test_the_last_copy_pauses_writes_only_at_a_shutdown_with_snapshots(self):
         faults = absent(REPLICA), restarted(PRIMARY, at=110, cause=Cause.SHUTDOWN)
         fields = {"serves": True, "persistence": Persistence.SNAPSHOTS, "writes": [write(105)]}

@@ -68,7 +68,7 @@ struct NodeLinks {
   // Set while the member answers pings on the inbound link only: when `out` stopped delivering them.
   std::optional<MonoTime> out_failing_since;
   MonoTime in_probed{};  // when an overdue ping was last repeated on the inbound link
-  int meets_sent = 0;    // MEETs to this member, until it has connected back.
+  int meets_sent = 0;    // MEETs until this member connects back. Gossip can stand for the first.
 
   // Returns whether the member's last header had this config epoch, but not the slot.
   [[nodiscard]] bool has_given_up(Slot slot, Epoch epoch) const {

@@ -14,7 +14,7 @@ from .restarts import disturb
 from .restores import run_tool
 from .sickness import configured
 
-SYNC_MICROSECONDS = 500_000
+FULL_SYNC_DELAY_US = 500_000
 
 
 def join(trial: Trial, node: Node, shard: int) -> None:
@@ -117,7 +117,7 @@ def swap_replicas(trial: Trial, target: Target) -> None:
         with trial.without_clients(), contextlib.ExitStack() as stack:
             # A replica keeps a copy if its sync ends before its former primary has answered, which only a tiny dataset allows.
             for primary in (topology.primaries[shard] for shard in shards):
-                stack.enter_context(configured(trial, primary, "rdb-key-save-delay", SYNC_MICROSECONDS // max(primary.ask("DBSIZE"), 1)))
+                stack.enter_context(configured(trial, primary, "rdb-key-save-delay", FULL_SYNC_DELAY_US // max(primary.ask("DBSIZE"), 1)))
             for node, shard in zip(moved, destinations):
                 topology.join(node, shard)
             topology.wait_healthy()

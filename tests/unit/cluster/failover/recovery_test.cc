@@ -137,7 +137,7 @@ TEST_F(RecoveryTest, WaitsForALoadOnlyIfItMayWin) {
             0s);
 }
 
-TEST_F(RecoveryTest, OnlyARestartEndsTheFirstLoadOfAMember) {
+TEST_F(RecoveryTest, OnlySilenceOrARestartEndsTheFirstLoadOfAMember) {
   situation.is_synchronous = true;
   situation.member_timeout = 10s;
   const ShardCopy member = listed(loading(loaded('b', 1, 200)));
