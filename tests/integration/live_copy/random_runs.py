@@ -119,9 +119,11 @@ def leaves_an_empty_hash(family, command):
 
 
 def crashes(family, command):
-    """Redis 6.2.6 aborts or hangs if these commands get a huge number."""
-    return (family == "redis-6.2" and command[0].upper() in (b"SETRANGE", b"SRANDMEMBER", b"ZRANDMEMBER", b"HRANDFIELD")
-            and any(re.fullmatch(rb"-?\d{10,}", word) for word in command))
+    """Redis 6.2.6 aborts if ZRANGESTORE begins with a long member. It aborts or hangs if the others get a huge number."""
+    name = command[0].upper()
+    has_huge_number = any(re.fullmatch(rb"-?\d{10,}", word) for word in command)
+    return family == "redis-6.2" and (
+        name == b"ZRANGESTORE" or name in (b"SETRANGE", b"SRANDMEMBER", b"ZRANDMEMBER", b"HRANDFIELD") and has_huge_number)
 
 
 class Writer(threading.Thread):
