@@ -255,6 +255,9 @@ class InACluster(ClientLibraryTest):
         victim = self.primaries()[0]
         replica = self.replica_of(victim)
         key = f"{{{tag_of_slot(self.first_slot(victim))}}}"
+        # As in Redis, CLUSTER SLOTS omits a replica until it has received a write.
+        victim.ask("SET", key, "x")
+        wait_until(lambda: own_id(replica) in str(replica.ask("CLUSTER", "SLOTS")))
         client = RedisCluster(startup_nodes=[ClusterNode(replica.host, replica.port)])
         self.addCleanup(client.close)
         received = {victim: [], replica: []}

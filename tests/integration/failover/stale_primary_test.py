@@ -60,9 +60,9 @@ class StalePrimary(unittest.TestCase):
             return None
         return wait_until(read, 60, "the shard to serve")
 
-    def wait_for_warning(self, state="comparing"):
+    def wait_for_warning(self, *states):
         wait_until(lambda: "A replica is still loading" in self.primary.log(), 20, "the primary to wait for the load")
-        self.assertEqual(state, self.primary.info("everything")["restart_guard_state"])
+        self.assertIn(self.primary.info("everything")["restart_guard_state"], states)
         self.assertEqual("waiting-for-load", self.primary.info("everything")["recovery_state"])
         self.assertRegex(self.primary.ask_text("CLUSTER", "DOCTOR"), f"{self.replicas[-1].address}.*stop the replica")
 
@@ -70,7 +70,8 @@ class StalePrimary(unittest.TestCase):
     def test_the_newest_file_wins_although_it_loads_last(self):
         self.start_shard(2, node_timeout=15000)
         self.restart_shard()
-        self.wait_for_warning()
+        # If the first replica reports before the last one answers, the primary already knows that it is outdated.
+        self.wait_for_warning("comparing", "waiting-for-replica")
         self.replicas[-1].ask("CONFIG", "SET", "key-load-delay", 0)
         self.assertEqual("2", self.served_value())
 
@@ -88,7 +89,7 @@ class StalePrimary(unittest.TestCase):
     def test_service_resumes_when_the_loading_replica_is_stopped(self):
         self.start_shard(1)
         self.restart_shard()
-        self.wait_for_warning()
+        self.wait_for_warning("comparing")
         self.replicas[-1].kill()
         self.assertEqual("0", self.served_value())
 

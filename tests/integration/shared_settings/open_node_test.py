@@ -8,7 +8,7 @@ import unittest
 sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from testbed import Connection, Server, wait_until  # noqa: E402
-from testbed.clusters import own_id  # noqa: E402
+from testbed.clusters import info, own_id  # noqa: E402
 from testbed.findings import findings  # noqa: E402
 from testbed.groups import Group  # noqa: E402
 from testbed.shared_settings import SHARING, SharingTest, accepts, apply, setting, sharing_cluster, wait_enabled  # noqa: E402
@@ -185,6 +185,9 @@ class FirstPassword(OpenNodeTest):
         last.kill()
         with_own_user(last).start()
         wait_enabled(self.servers)
+        # The node learns in its next tick that it has joined an open cluster. Only ticks send further pings.
+        pings = int(info(last)["cluster_stats_messages_ping_sent"])
+        wait_until(lambda: int(info(last)["cluster_stats_messages_ping_sent"]) > pings + 1)
         last.ask("ACL", "DELUSER", "own")
         for server in self.servers:
             client = self.connect(server)
