@@ -32,6 +32,21 @@ void non_member_loads_slowly(SyncStage& stage) {
   stage.sim.run_for(20s);
 }
 
+// The only member restarts from an old snapshot while its replica is still fsyncing a newer full sync.
+void full_sync_ends_after_restart(SyncStage& stage) {
+  stage.primary.save_snapshot();
+  stage.replica.kill();
+  stage.replica.lose_data();
+  stage.await_write(stage.primary, 10s);
+  stage.replica.set_replication({.fsync_time = 5s});
+  stage.replica.start();
+  stage.sim.run_for(3s);
+  stage.primary.kill();
+  stage.primary.revert_to_snapshot();
+  stage.primary.start();
+  stage.sim.run_for(10s);
+}
+
 // Only a replica outside the in-sync set is left, so sync-recovery-timeout does not apply.
 void no_member_restarts(SyncStage& stage) {
   set_recovery_timeout(stage.sim, 2s);
@@ -50,11 +65,11 @@ void set_recovery_timeout(Sim& sim, milliseconds timeout) {
 }
 
 std::span<const SyncScenario> recovery_scenarios() {
-  static const SyncScenario kScenarios[] = {{"non_member_starts_late",
-                                             {.node_timeout = 15s},
-                                             non_member_starts_late},
-                                            {"non_member_loads_slowly", {}, non_member_loads_slowly},
-                                            {"no_member_restarts", {.replicas_each = 2}, no_member_restarts}};
+  static const SyncScenario kScenarios[] = {
+      {"non_member_starts_late", {.node_timeout = 15s}, non_member_starts_late},
+      {"non_member_loads_slowly", {}, non_member_loads_slowly},
+      {"full_sync_ends_after_restart", {}, full_sync_ends_after_restart},
+      {"no_member_restarts", {.replicas_each = 2}, no_member_restarts}};
   return kScenarios;
 }
 

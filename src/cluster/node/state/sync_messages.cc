@@ -39,13 +39,21 @@ std::string SyncMessages::message_for(NodeIndex to, MonoTime now) {
       message.vote = theirs->vote;
     if (&theirs->record != own) {
       if (!uses_.reports.has_record(id, theirs->record.id)) message.your_record = theirs->record;
-    } else if (report.candidacy) {
+    } else if (report.candidacy && !may_get_newer_data()) {
       message.status.candidacy = report.candidacy;
       message.version = report.version;
       message.seal = uses_.seal.loaded();
     }
   }
   return encode(message);
+}
+
+// A recovery treats a report as final, but a full sync from the restarted primary's earlier process can still
+// be completed.
+bool SyncMessages::may_get_newer_data() const {
+  const ShardRecords& records = uses_.records;
+  return self().is_replica() && data_.awaits_full_sync && !data_.is_loading && !records.is_member() &&
+         records.is_synchronous() && records.has_restarted(records.record()->primary());
 }
 
 // A primary can die when it has sent its first record to this node, but not to its replica. This node then

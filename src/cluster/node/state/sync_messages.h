@@ -38,6 +38,7 @@ class SyncMessages final : public Part {
   [[nodiscard]] NodeIndex conflicting_owner() const { return conflicting_owner_; }
 
  private:
+  [[nodiscard]] bool may_get_newer_data() const;
   [[nodiscard]] const insync::Record* find_missed_record(NodeIndex replica) const;
 
   const Uses uses_;
