@@ -139,8 +139,8 @@ run_file() {
     cluster/* | sentinel/*) command=("tests/${file%/*}/run.tcl" --single "${file#*/}" --config shutdown-timeout 0) ;;
     *) [ -n "$unshare_options" ] || command+=(--baseport $((21111 + 2000 * slot))) ;;
   esac
-  # This file kills a primary and sends CLUSTER FAILOVER FORCE to its replica, which by default has been promoted by then.
-  if [ "$file" = cluster/28-cluster-shards ]; then command+=(--config sync-replication no); fi
+  # These files kill a primary and expect it to have its role a moment later. By default, its replica has been promoted by then.
+  case $file in cluster/27-endpoints | cluster/28-cluster-shards) command+=(--config sync-replication no) ;; esac
   if [ -n "$tls" ] || [ "$file" = unit/tls ]; then command+=(--tls); fi
   rm -rf "$copy" "$output.failed"
   cp -a "$work/suite" "$copy"
