@@ -255,13 +255,15 @@ SectionSet sections_named(std::string_view argument) {
   return sections;
 }
 
-void write_sections(const Services& services, const Keyspace& keyspace, Now now, InfoText& to,
-                    SectionSet selected) {
+InfoFacts collect_facts(const Services& services, SectionSet selected) {
   unsigned parts = 0;
   for (std::size_t i = 0; i < selected.size(); ++i) parts |= selected[i] ? kSections[i].parts : 0;
-  const InfoFacts facts = services.process.collect_info(parts);
-  const auto elsewhere = services.sentinel == nullptr ? Section::Where::kSentinel : Section::Where::kServer;
-  const InfoSource source{.keyspace = keyspace, .now = now, .services = services, .facts = facts};
+  return services.process.collect_info(parts);
+}
+
+void write_sections(const InfoSource& source, InfoText& to, SectionSet selected) {
+  const auto elsewhere =
+      source.services.sentinel == nullptr ? Section::Where::kSentinel : Section::Where::kServer;
   for (std::size_t i = 0; i < selected.size(); ++i) {
     const Section& section = kSections[i];
     if (!selected[i] || section.where == elsewhere) continue;
@@ -310,8 +312,12 @@ void export_settings(const Services& services, MetricsText& to) {
 void info(Call& call) {
   SectionSet selected = call.size() == 1 ? sections_named("default") : SectionSet{};
   for (const std::string_view argument : call.arguments.subspan(1)) selected |= sections_named(argument);
+  const Services& services = services_of(call);
+  // The facts come first, so that used_memory does not include the buffer of this reply.
+  const InfoFacts facts = collect_facts(services, selected);
   InfoText text;
-  write_sections(services_of(call), call.keyspace, call.now, text, selected);
+  write_sections({.keyspace = call.keyspace, .now = call.now, .services = services, .facts = facts}, text,
+                 selected);
   call.reply.verbatim("txt", text.text());
 }
 
@@ -319,8 +325,10 @@ void info(Call& call) {
 
 void write_info_metrics(const Services& services, const Keyspace& keyspace, Now now, MetricsText& to) {
   to.add(gauge("redis_up"), "Always 1. Use Prometheus's own metric `up` to detect a server that is down", 1);
+  const SectionSet all = SectionSet{}.set();
+  const InfoFacts facts = collect_facts(services, all);
   InfoText text(to);
-  write_sections(services, keyspace, now, text, SectionSet{}.set());
+  write_sections({.keyspace = keyspace, .now = now, .services = services, .facts = facts}, text, all);
   if (services.sentinel != nullptr) return;
   export_slow_events(services, to);
   export_settings(services, to);

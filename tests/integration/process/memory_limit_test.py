@@ -6,6 +6,7 @@ With SKEIN_SERVER set to a redis-server the tests prove themselves but for what 
 
 import contextlib
 import os
+import re
 import sys
 import unittest
 
@@ -205,6 +206,15 @@ class Evictions(MemoryTest):
                 wait_until(lambda: used(server) <= bound + SLACK, 10, "memory to be within its limit")
                 self.assertGreater(evicted(server), 4000)
                 self.assertEqual(12_000, gone_and_left(server))
+
+    def test_used_memory_does_not_include_the_reply_of_info(self):
+        server = self.start()
+        with server.connect() as client:
+            client.ask("INFO", "memory")
+            client.ask("MEMORY", "STATS")
+            total = int(re.search(rb"total.allocated\r\n:(\d+)", client.request("MEMORY", "STATS"))[1])
+            reported = re.search(rb"used_memory:(\d+)", client.ask("INFO", "memory"))[1]
+        self.assertLess(int(reported), total + 4096)
 
     def test_keys_without_an_expiry_are_safe(self):
         for server in self.both():
