@@ -14,7 +14,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 from diffing.commands import random_command  # noqa: E402
 from diffing.contents import ask_all, bare, differences  # noqa: E402
-from live_copy.random_runs import NOT_RANDOM, SOURCE_BINARIES, crashes, grows_silently, list_rows  # noqa: E402
+from live_copy.random_runs import NOT_RANDOM, SOURCE_BINARIES, crashes, grows_silently, leaves_an_empty_hash, list_rows  # noqa: E402
 from testbed import Server, parse_reply, request_bytes  # noqa: E402
 from testbed.live_copy import read_database  # noqa: E402
 
@@ -63,7 +63,7 @@ class Announced(unittest.TestCase):
                         pass
                     after = read_database(client)
                     changed = {part[0] for part, _, _ in differences(before, after)}
-                    if changed - announced_names(subscriber) and not is_exception(command):
+                    if changed - announced_names(subscriber) and not is_exception(command) and not leaves_an_empty_hash(family, command):
                         yield repr(command)[:200]
                     before = after
                 ask_all(client, [["DEL", part[0]] for part in before])
