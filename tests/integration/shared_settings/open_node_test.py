@@ -186,8 +186,8 @@ class FirstPassword(OpenNodeTest):
         with_own_user(last).start()
         wait_enabled(self.servers)
         # The node learns in its next tick that it has joined an open cluster. Only ticks send further pings.
-        pings = int(info(last)["cluster_stats_messages_ping_sent"])
-        wait_until(lambda: int(info(last)["cluster_stats_messages_ping_sent"]) > pings + 1)
+        pings = int(info(last).get("cluster_stats_messages_ping_sent", 0))
+        wait_until(lambda: int(info(last).get("cluster_stats_messages_ping_sent", 0)) > pings + 1)
         last.ask("ACL", "DELUSER", "own")
         for server in self.servers:
             client = self.connect(server)
