@@ -1,12 +1,16 @@
 // Parses the command line, and runs the server or an offline tool.
 #include <unistd.h>
 #include <cerrno>
+#include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <fstream>
 #include <memory>
 
 #include <fmt/format.h>
+#ifdef __SANITIZE_ADDRESS__
+#include <sanitizer/lsan_interface.h>
+#endif
 
 #include <skein/base/compat.h>
 #include <skein/base/memory.h>
@@ -154,4 +158,12 @@ int run_program(int argc, char** argv) {
 
 }  // namespace skein
 
-int main(int argc, char** argv) { return skein::run_program(argc, argv); }
+// The process ends without destroying its static objects, which detached threads may still be using.
+int main(int argc, char** argv) {
+  const int code = skein::run_program(argc, argv);
+  std::fflush(nullptr);
+#ifdef __SANITIZE_ADDRESS__
+  __lsan_do_leak_check();
+#endif
+  ::_exit(code);
+}
