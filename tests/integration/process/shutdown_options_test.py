@@ -36,7 +36,7 @@ def send_signal(server, number):
 class WithReplicas(MigrationTest):
     def setUp(self):
         # With these settings, only the FAILOVER option can promote a replica.
-        self.start(cluster_handover_on_shutdown="no", cluster_node_timeout=600_000)
+        self.start(cluster_handover_on_shutdown="no", cluster_node_timeout=600_000, sync_replication="no")
 
     def assert_serves(self, primary):
         self.assertEqual(OK, request(primary, "SET", tag_of_slot(own_slots(primary)[0]), "v"))
