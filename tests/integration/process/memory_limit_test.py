@@ -330,6 +330,7 @@ class Evictions(MemoryTest):
             limit(server, -100_000, "allkeys-random")
             wait_until(lambda server=server: evicted(server) > 0)
             self.assertEqual(0, figure(server, "persistence", "rdb_changes_since_last_save"), server.binary)
+            server.ask("CONFIG", "SET", "maxmemory", 0)
             server.ask("CONFIG", "RESETSTAT")
             self.assertEqual(0, evicted(server))
 
