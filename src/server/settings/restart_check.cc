@@ -35,7 +35,10 @@ std::pair<std::uint64_t, std::int64_t> exact_stamp(const std::string& path) {
 
 std::vector<std::string> paths_read_for(const LoadedConfig& loaded) {
   std::vector<std::string> paths = loaded.searched_directories;
-  for (const FileRead& file : loaded.files) paths.push_back(file.path);
+  for (const FileRead& file : loaded.files) {
+    // Without a configuration file, the path is empty and would name the data directory.
+    if (!file.path.empty()) paths.push_back(file.path);
+  }
   return paths;
 }
 
