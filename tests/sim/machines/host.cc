@@ -348,6 +348,8 @@ void Host::note_promotion(PromotionKind kind) const {
                      : kind == PromotionKind::kForced  ? EventKind::kForcedWon
                                                        : EventKind::kElectionWon;
   journal_().count(event);
+  if (SyncRules* rules = world_.data_witness.sync_rules(); kind == PromotionKind::kForced && rules != nullptr)
+    rules->on_forced_promotion(*this);
   journal_().note(
       fmt::format("{} is promoted with epoch {}", name(), node_->topology().self().config_epoch.value));
 }

@@ -210,6 +210,15 @@ void SyncRules::on_takeover(const Host& host) {
   if (record == nullptr || !record->is_on) end_protection(slots);
 }
 
+// FORCE does not wait for the old primary's lease. If it has ended the series, that primary can begin another
+// one before it hears of its successor. The guarantees exclude those writes, as after a TAKEOVER.
+void SyncRules::on_forced_promotion(const Host& host) {
+  const insync::Record* record = host.node().sync.shard_record();
+  if (!automatic_ || record == nullptr || record->is_on) return;
+  if (std::ranges::contains(automatic_->exits(), seen_[&host]))
+    host.node().topology().slots_of(kSelf).for_each([&](Slot slot) { contested_.set(slot); });
+}
+
 void SyncRules::on_copies_replaced(KeyValue value) {
   outcome(value).exemption = exemption::kSyncAllMembersLost;
 }

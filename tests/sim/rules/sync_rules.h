@@ -51,6 +51,7 @@ class SyncRules {
   // The source of that migration has deleted it.
   void on_moved(KeyValue value);
   void on_takeover(const Host& host);
+  void on_forced_promotion(const Host& host);
   void check_full_sync(const Host& replica, const Host& source);
   // Only nodes that a cache has replaced have this write.
   void on_copies_replaced(KeyValue value);
