@@ -39,7 +39,7 @@ std::string SyncMessages::message_for(NodeIndex to, MonoTime now) {
       message.vote = theirs->vote;
     if (&theirs->record != own) {
       if (!uses_.reports.has_record(id, theirs->record.id)) message.your_record = theirs->record;
-    } else if (report.candidacy && !may_get_newer_data()) {
+    } else if (report.candidacy && begin_reporting()) {
       message.status.candidacy = report.candidacy;
       message.version = report.version;
       message.seal = uses_.seal.loaded();
@@ -49,11 +49,14 @@ std::string SyncMessages::message_for(NodeIndex to, MonoTime now) {
 }
 
 // A recovery treats a report as final, but a full sync from the restarted primary's earlier process can still
-// be completed.
-bool SyncMessages::may_get_newer_data() const {
+// be completed. After the first report, this node's sync requests go to the new process, which refuses them.
+// They must not interrupt the reports, because that would restart the recovery's waits.
+bool SyncMessages::begin_reporting() {
   const ShardRecords& records = uses_.records;
-  return self().is_replica() && data_.awaits_full_sync && !data_.is_loading && !records.is_member() &&
-         records.is_synchronous() && records.has_restarted(records.record()->primary());
+  if (!records.is_synchronous() || !records.has_restarted(records.record()->primary())) return true;
+  if (!self().is_replica() || records.is_member() || !data_.awaits_full_sync || data_.is_loading)
+    reported_for_ = records.record()->id;
+  return reported_for_ == records.record()->id;
 }
 
 // A primary can die when it has sent its first record to this node, but not to its replica. This node then

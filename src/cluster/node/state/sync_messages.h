@@ -38,11 +38,13 @@ class SyncMessages final : public Part {
   [[nodiscard]] NodeIndex conflicting_owner() const { return conflicting_owner_; }
 
  private:
-  [[nodiscard]] bool may_get_newer_data() const;
+  // Returns whether this node may send its candidacy.
+  [[nodiscard]] bool begin_reporting();
   [[nodiscard]] const insync::Record* find_missed_record(NodeIndex replica) const;
 
   const Uses uses_;
   NodeIndex conflicting_owner_ = kNoNode;
+  insync::RecordId reported_for_;  // The record to whose restarted primary this node has begun to report.
 };
 
 }  // namespace skein::member
