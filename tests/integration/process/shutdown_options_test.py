@@ -34,9 +34,8 @@ def send_signal(server, number):
 
 
 class WithReplicas(MigrationTest):
-    def setUp(self):
-        # With these settings, only the FAILOVER option can promote a replica.
-        self.start(cluster_handover_on_shutdown="no", cluster_node_timeout=600_000, sync_replication="no")
+    def start_without_handover(self, **options):
+        self.start(cluster_handover_on_shutdown="no", cluster_node_timeout=600_000, **options)
 
     def assert_serves(self, primary):
         self.assertEqual(OK, request(primary, "SET", tag_of_slot(own_slots(primary)[0]), "v"))
@@ -51,6 +50,8 @@ class WithReplicas(MigrationTest):
         self.cluster.settle()
 
     def test_failover_promotes_the_replica(self):
+        # Only the FAILOVER option may promote a replica here. A synchronous one would also replace a stopped primary.
+        self.start_without_handover(sync_replication="no")
         first, second, third = self.primaries
         self.assertRegex(request(first, "SHUTDOWN", "SAFE"), REFUSED)
         self.assert_hands_over(first, lambda server: shut_down(server, "SAFE", "FAILOVER"))
@@ -68,6 +69,7 @@ class WithReplicas(MigrationTest):
         self.assertFalse(is_primary(second))
 
     def test_safe_is_refused_when_the_replica_cannot_take_over(self):
+        self.start_without_handover()
         first, second, _ = self.primaries
         for primary, stop in ((first, Server.kill), (second, pause)):
             replica = self.replica_of[primary]

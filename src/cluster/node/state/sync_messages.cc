@@ -39,7 +39,7 @@ std::string SyncMessages::message_for(NodeIndex to, MonoTime now) {
       message.vote = theirs->vote;
     if (&theirs->record != own) {
       if (!uses_.reports.has_record(id, theirs->record.id)) message.your_record = theirs->record;
-    } else if (report.candidacy && begin_reporting()) {
+    } else if (report.candidacy && may_send_candidacy()) {
       message.status.candidacy = report.candidacy;
       message.version = report.version;
       message.seal = uses_.seal.loaded();
@@ -51,7 +51,7 @@ std::string SyncMessages::message_for(NodeIndex to, MonoTime now) {
 // A recovery treats a report as final, but a full sync from the restarted primary's earlier process can still
 // be completed. After the first report, this node's sync requests go to the new process, which refuses them.
 // They must not interrupt the reports, because that would restart the recovery's waits.
-bool SyncMessages::begin_reporting() {
+bool SyncMessages::may_send_candidacy() {
   const ShardRecords& records = uses_.records;
   if (!records.is_synchronous() || !records.has_restarted(records.record()->primary())) return true;
   if (!self().is_replica() || records.is_member() || !data_.awaits_full_sync || data_.is_loading)

@@ -38,8 +38,7 @@ class SyncMessages final : public Part {
   [[nodiscard]] NodeIndex conflicting_owner() const { return conflicting_owner_; }
 
  private:
-  // Returns whether this node may send its candidacy.
-  [[nodiscard]] bool begin_reporting();
+  [[nodiscard]] bool may_send_candidacy();
   [[nodiscard]] const insync::Record* find_missed_record(NodeIndex replica) const;
 
   const Uses uses_;
