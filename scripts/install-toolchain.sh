@@ -17,7 +17,9 @@ fail() { echo "$*" >&2; exit 1; }
 # install_packages DIRECTORY ARGUMENT...: replaces the directory with a new environment.
 install_packages() {
   rm -rf "$1"
-  micromamba create --yes --quiet --root-prefix "$downloads" --override-channels --channel conda-forge --prefix "$@"
+  # micromamba's --quiet would also hide its errors.
+  micromamba create --yes --root-prefix "$downloads" --override-channels --channel conda-forge --prefix "$@" >"$downloads/log" 2>&1 ||
+    fail "micromamba could not install $1:"$'\n'"$(tail -n 20 "$downloads/log")"
 }
 
 # install_gcc DIRECTORY CPU COMMAND_PREFIX [PACKAGE...]: the compiler uses Debian's glibc and libraries instead of
