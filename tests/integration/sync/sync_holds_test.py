@@ -113,7 +113,10 @@ class Holds(SyncTest):
             self.held[client] = ONE * 5
 
     def test_only_the_committed_replies_of_a_connection_are_sent(self):
-        self.primary.ask("SET", "other", LARGE)
+        # With I/O threads, the acknowledgement can come first. The second write then holds all that is still unsent,
+        # so the reply must fit into what such a thread takes at once.
+        value = LARGE[:128 * 1024] if "SKEIN_TEST_IO_THREADS" in os.environ else LARGE
+        self.primary.ask("SET", "other", value)
         self.replica.ask("CLIENT", "PAUSE", 600_000, "WRITE")
         client = self.hold("INCR key", "GET other", gets=b"")
         written = self.primary.info()["master_repl_offset"]
@@ -124,7 +127,7 @@ class Holds(SyncTest):
         with self.replica_stopped():
             client.send(request_bytes("INCR", "key"))
             resume(self.primary)
-            self.assertTrue(ONE + bulk(LARGE) == client.read_exactly(len(ONE + bulk(LARGE))))
+            self.assertTrue(ONE + bulk(value) == client.read_exactly(len(ONE + bulk(value))))
             self.held[client] = b":2\r\n"
 
     def send_until_throttled(self, data, then=lambda client: None):
