@@ -20,6 +20,8 @@ system=$root/build/debian/bookworm-arm64-cross
 # These tests compare the stderr of a crashing process, to which qemu adds its own "uncaught target signal" line.
 excluded=OwnProcess.ACrashIsReportedWithTheBuildAndEndsByItsOwnSignal
 excluded+=:OwnProcess.TheReportAndTheSignalOfAPanicCanEachBeSwitchedOff
+# This test starts its own program again, which the host's kernel cannot execute.
+excluded+=:FieldNamesDeathTest.TwoThreadsFillTheDictionaryToItsLimit
 
 # The checkout has the same path inside. Mounts and processes end with the command. /proc/sys is read-only because
 # installing procps would otherwise change the host's kernel settings.
