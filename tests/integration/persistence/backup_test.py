@@ -24,6 +24,8 @@ from testbed.slots import tag_of_slot  # noqa: E402
 from testbed.tls import TlsCluster, usual  # noqa: E402
 
 KEYS_PER_SLOT = int(os.environ.get("SKEIN_BACKUP_KEYS_PER_SLOT", "10"))
+# DEBUG DIGEST of a large dataset can block a sanitized server for longer than the tests' usual node timeout.
+LONG_TIMEOUT = 60_000
 
 
 class Backups(MigrationTest):
@@ -65,13 +67,13 @@ class Backups(MigrationTest):
 class RoundTrips(Backups):
     @deep
     def test_three_shards_into_five_with_constant_memory(self):
-        self.start(replicas=0, cluster_node_timeout=60_000)
+        self.start(replicas=0, cluster_node_timeout=LONG_TIMEOUT)
         old = self.source
         before = self.fill_all(KEYS_PER_SLOT)
         started = time.monotonic()
         self.assertIn(f"Backed up {before[1]} keys from 3 shards", self.run_tool("--backup"))
         figures = [(time.monotonic() - started, self.peak_memory)]
-        self.start(replicas=0, shards=5, cluster_node_timeout=60_000)
+        self.start(replicas=0, shards=5, cluster_node_timeout=LONG_TIMEOUT)
         started = time.monotonic()
         self.assertIn(f"Restored {before[1]} keys", self.run_tool("--restore"))
         figures.append((time.monotonic() - started, self.peak_memory))
@@ -107,7 +109,7 @@ class RoundTrips(Backups):
         self.run_tool("--backup", path=self.backup.with_name("ours"))
         self.backup.mkdir()
         self.cluster.cli("--cluster", "backup", self.source.address, self.backup)
-        self.start(replicas=0)
+        self.start(replicas=0, cluster_node_timeout=LONG_TIMEOUT)
         for path in (self.backup, self.backup.with_name("ours")):
             self.flush_all()
             self.run_tool("--restore", path=path)
@@ -159,7 +161,7 @@ class RoundTrips(Backups):
         def state(server):
             return stream_state(server, "{b}short"), stream_state(server, "{b}long", "seen-time")
 
-        self.start(proto_max_bulk_len="1mb", cluster_node_timeout=60_000)
+        self.start(proto_max_bulk_len="1mb", cluster_node_timeout=LONG_TIMEOUT)
         fill_stream(self.source, "{b}short", 100)
         fill_stream(self.source, "{b}long", 30_000)
         self.source.ask("XTRIM", "{b}long", "MAXLEN", 1000)  # Its trimmed pending entries alone exceed 1 MB.
@@ -201,7 +203,7 @@ class Problems(Backups):
                 self.assert_refused(text, path=damaged)
 
     def test_an_interrupted_restore_can_be_repeated(self):
-        self.start(replicas=0)
+        self.start(replicas=0, cluster_node_timeout=LONG_TIMEOUT)
         before = self.fill_all(5)
         self.run_tool("--backup")
         self.flush_all()
@@ -331,7 +333,7 @@ class Problems(Backups):
                 self.assertEqual(number < 2, "no file has slots" in run_tool("--restore", spare.address, self.backup, status=status))
 
     def test_a_dump_with_the_keys_of_an_unfinished_import(self):
-        self.start(replicas=0, cluster_node_timeout=60_000)
+        self.start(replicas=0, cluster_node_timeout=LONG_TIMEOUT)
         self.source.ask("MSET", "{b}kept", 1, "{b}deleted", 1)
         self.source.ask("SAVE")
         self.migrate(3300, 3300)  # The target saves before it takes the slot.
