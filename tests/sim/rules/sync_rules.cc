@@ -225,6 +225,7 @@ void SyncRules::on_copies_replaced(KeyValue value) {
 
 void SyncRules::after_step(const Host& host) {
   claims_.after_step(host);
+  identities_[&host] = host.node().sync.sync_identity();
   if (automatic_) {
     automatic_->after_step(host);
     end_protection_of_unprotected_slots(host);
@@ -450,12 +451,13 @@ void SyncRules::exempt_recovery_losses(const Host& winner, const SlotBitmap& slo
   const auto has_data = [&](const insync::Member& member) { return has_kept_data(member, before); };
   if (std::ranges::none_of(before.members, has_data))
     return exempt_lost_copies(missing_on(winner, slots), before);
-  if (std::ranges::all_of(before.members,
-                          [&](const insync::Member& member) {
-                            return !has_data(member) ||
-                                   has_given_up(winner, *cluster_.hosts().at(member.node));
-                          }) &&
-      !std::ranges::all_of(before.members, has_data))
+  const auto is_given_up = [&](const insync::Member& member) {
+    return !has_data(member) || has_given_up(winner, *cluster_.hosts().at(member.node));
+  };
+  const auto starts_timeout = [&](const insync::Member& member) {
+    return !has_data(member) || identities_[cluster_.hosts().at(member.node)] != member;
+  };
+  if (std::ranges::all_of(before.members, is_given_up) && std::ranges::any_of(before.members, starts_timeout))
     return exempt_missing(winner, slots,
                           winner.settings().sync_recovery_timeout > milliseconds{0}
                               ? exemption::kSyncRecoveryTimeout

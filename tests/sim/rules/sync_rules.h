@@ -129,6 +129,7 @@ class SyncRules {
   std::map<insync::RecordId, insync::Record> records_;
   std::map<insync::ShardId, Shard> shards_;
   std::map<const Host*, insync::RecordId> seen_;
+  std::map<const Host*, insync::Member> identities_;  // The last incarnation of each host that has run.
   std::map<const Host*, TermStart> term_starts_;
   std::map<const Host*, std::optional<DataVersion>> versions_;  // Each host's version in its last recovery.
   // The winner of a recovery, its start count, and a member for which its wait has timed out.

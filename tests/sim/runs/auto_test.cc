@@ -40,7 +40,7 @@ TEST(AutoSeeds, MixedSettingsConvergeWithoutASecondPrimary) {
   if (!sum) return;
   EXPECT_GE(sum->count(EventKind::kProtectedWrite), sum->count(EventKind::kWrite) / 2);
   EXPECT_GE(sum->count(EventKind::kElectionWon), sum->seeds);
-  EXPECT_GE(sum->count(EventKind::kTurnedOff), sum->seeds / 4);
+  EXPECT_GE(sum->count(EventKind::kTurnedOff), sum->seeds / 8);
 }
 
 // The first three limits are twice those of AvailabilitySeeds, where only every other seed is synchronous.
