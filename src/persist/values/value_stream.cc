@@ -157,12 +157,20 @@ class StreamBuilder final : public ValueBuilder {
   Losses losses_;
 };
 
+// A snapshot encodes the groups at once. One growing buffer would copy a long list of pending entries several
+// times, so the list is handed over in chunks.
+void cut_long_chunk(Encoder& encoder) {
+  constexpr std::size_t kChunkBytes = 60UZ * 1024;
+  if (encoder.deferral() != nullptr && encoder.view().size() >= kChunkBytes) encoder.deferral()->defer(0, {});
+}
+
 // Writes a consumer's pending IDs. Servers accept them in any order, so the order is used to record the
 // sequence in which XNACK released them.
 void write_owned_ids(Encoder& encoder, const StreamGroup& group, const StreamConsumer& consumer) {
   encoder.length(consumer.pending.size());
   const auto write = [&](const auto& entry) {
     encoder.raw(id_bytes(entry.id));
+    cut_long_chunk(encoder);
     return true;
   };
   if (consumer.name.empty()) {
@@ -183,6 +191,7 @@ void write_group(Encoder& encoder, std::string_view name, const StreamGroup& gro
     encoder.raw(id_bytes(entry.id));
     encoder.little_endian(entry.delivered.value);
     encoder.length(entry.deliveries);
+    cut_long_chunk(encoder);
     return true;
   });
   encoder.length(group.consumers().size());

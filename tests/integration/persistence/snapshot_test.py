@@ -151,6 +151,24 @@ class Saving(SnapshotTest):
         self.start_again(server)
         self.assertEqual(server.ask("DEBUG", "DIGEST"), digest)
 
+    def test_pending_entries_that_fill_several_chunks(self):
+        def read_groups():
+            return [server.ask("XINFO", "STREAM", key, "FULL", "COUNT", 0)[-1] for key in ("full", "emptied")]
+
+        server = self.start()
+        for key in ("full", "emptied"):
+            server.ask("EVAL", "for i = 1, 20000 do redis.call('XADD', KEYS[1], i, 'f', i) end", 1, key)
+            server.ask("XGROUP", "CREATE", key, "group", 0)
+            for consumer in ("one", "two"):
+                server.ask("XREADGROUP", "GROUP", "group", consumer, "COUNT", 10_000, "STREAMS", key, ">")
+        server.ask("XTRIM", "emptied", "MAXLEN", 0)
+        before = read_groups()
+        self.background_save(server)
+        check_rdb(server.folder / "dump.rdb")
+        self.start_again(server)
+        self.assertTrue(before == read_groups())
+        self.assertEqual(20_000, server.ask("XPENDING", "emptied", "group")[0][1])
+
     def test_changes_beside_a_background_save_are_not_in_it_and_still_count(self):
         server = self.start(rdb_key_save_delay=800_000)
         for i in range(5):
