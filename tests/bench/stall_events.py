@@ -94,7 +94,7 @@ def collections(run: Run) -> None:
     file = run.dataset("collections", "EVAL", FILL, 0, count)
     with run.event("Loading five collections"):
         primary = run.start(file)
-    with run.event("Full sync of them", is_linear=True):  # The pending entries are encoded at once.
+    with run.event("Full sync of them"):
         run.start_replica()
     run.command(f"LTRIM list 0 {count // 2}", "`LTRIM` of half a list", is_linear=True)
     run.command("XGROUP DELCONSUMER stream group 0", "`XGROUP DELCONSUMER`, 10% pending", is_linear=True)

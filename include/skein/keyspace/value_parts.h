@@ -21,7 +21,8 @@ class PartDeferral {
 
   virtual ~PartDeferral() = default;
   // Leaves a gap at this point of the output. It is filled later by calling `write` for the value's next
-  // parts, whose ValuePart::count adds up to `count`. `write` must not refer to the entry.
+  // parts, whose ValuePart::count adds up to `count`. `write` must not refer to the entry. A count of 0 only
+  // ends the current chunk.
   virtual void defer(std::size_t count, Write write) = 0;
   // Puts a string of at least kLongString bytes at this point of the output, in chunks of its own. If it lies
   // in a part, it is copied in later steps.
