@@ -454,14 +454,13 @@ void SyncRules::exempt_recovery_losses(const Host& winner, const SlotBitmap& slo
   const auto is_given_up = [&](const insync::Member& member) {
     return !has_data(member) || has_given_up(winner, *cluster_.hosts().at(member.node));
   };
+  const bool has_timeout = winner.settings().sync_recovery_timeout > milliseconds{0};
   const auto starts_timeout = [&](const insync::Member& member) {
-    return !has_data(member) || identities_[cluster_.hosts().at(member.node)] != member;
+    return !has_data(member) || (has_timeout && identities_[cluster_.hosts().at(member.node)] != member);
   };
   if (std::ranges::all_of(before.members, is_given_up) && std::ranges::any_of(before.members, starts_timeout))
     return exempt_missing(winner, slots,
-                          winner.settings().sync_recovery_timeout > milliseconds{0}
-                              ? exemption::kSyncRecoveryTimeout
-                              : exemption::kSyncLongWait);
+                          has_timeout ? exemption::kSyncRecoveryTimeout : exemption::kSyncLongWait);
   exempt_moved_writes(winner, before);
 }
 
